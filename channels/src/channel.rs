@@ -119,6 +119,17 @@ pub trait Running: Send + Sync + 'static {
         Box::pin(ready(()))
     }
 
+    /// As [`Self::survey`], for a channel that sends a link. `base_url` is the node's public address, if that is known.
+    fn survey_with_link(
+        &self,
+        account: &Account,
+        of: (ConversationId, ContactId),
+        questions: Questions,
+        _base_url: Option<String>,
+    ) -> BoxFuture<()> {
+        self.survey(account, of, questions)
+    }
+
     /// How campaigns call or write through it. Only the built-in channels can carry campaigns.
     fn outreach(&self) -> Option<CampaignSupport<'_>> {
         None

@@ -96,13 +96,13 @@ pub mod internal {
     pub use tidegate_api::internal::{Country, EraseRows, Erasure, Identity, erase_customer, erase_rows_with};
     pub use tidegate_api::internal::{Lifecycle, carry_out_deletions, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
     pub use tidegate_api::internal::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};
-    pub use tidegate_api::internal::{Mail, Mailbox, Mailer, attach_mailer};
+    pub use tidegate_api::internal::{Mail, Mailbox, Mailer, attach_mailer, base_url, notify_absent_agents};
     pub use tidegate_api::internal::{allow_drills, declared, resources, server_api};
     pub use tidegate_api::internal::{enforce_blocks, first_administrator_code};
     pub use tidegate_cell::internal::{CellBuilder, policy_hashes};
     pub use tidegate_cluster::internal::config_for_cell;
     pub use tidegate_cluster::internal::{Written, read_document_as_leader, relay_writes, write_document_as_leader};
-    pub use tidegate_node::internal::{NodeBuilder, can_reserve_conversations, grow_tenant, watch_desk};
+    pub use tidegate_node::internal::{NodeBuilder, ReadRights, Reader, can_reserve_conversations, grow_tenant, watch_desk};
     pub use tidegate_node::internal::{commit, set_commit};
     pub use tidegate_node::internal::{create_tenant_in, has_contact, recall_statistics, report_sent_to, set_admission_share};
     pub use tidegate_store::internal::{Bucket, Tenancy, attach_bucket, blobs_to_offload, bucket_backlog};

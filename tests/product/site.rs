@@ -9,8 +9,10 @@ use super::secrets;
 use super::wait::{PATIENCE, wait_for};
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
+use std::ffi::OsStr;
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use tidegate_core::Tenant as Machine;
@@ -169,6 +171,24 @@ impl Site {
         while_stopped()?;
         self.clock.0.fetch_add(downtime_ms, Ordering::SeqCst);
         self.start()
+    }
+
+    /// Starts again from the files as they were while it ran, which is what a killed process leaves.
+    pub(crate) fn crash(&self, downtime_ms: u64) -> Checked {
+        let (data, image) = (self.path("data"), self.path("crashed"));
+        let run = |program: &str, arguments: &[&OsStr]| Command::new(program).args(arguments).output().expect(program);
+        let listing = || run("find", &[data.as_ref(), "-printf".as_ref(), "%p %s %T@\n".as_ref()]).stdout;
+        wait_for("a copy of one moment", || {
+            let before = listing();
+            drop(std::fs::remove_dir_all(&image));
+            let is_copied = run("cp", &["-a".as_ref(), data.as_ref(), image.as_ref()]).status.success();
+            Ok((is_copied && listing() == before).then_some(()))
+        })?;
+        self.restart(downtime_ms, || {
+            std::fs::rename(&data, self.path(&format!("drained-{}", self.new_number()))).expect("moved");
+            std::fs::rename(&image, &data).expect("moved");
+            Ok(())
+        })
     }
 
     pub(crate) fn address(&self) -> String {

@@ -8,10 +8,10 @@ use crate::thread::Thread;
 use std::sync::Arc;
 use tidegate_channels::channel::Host;
 use tidegate_http::Problem;
-use tidegate_model::ConversationId;
 use tidegate_model::internal::since;
 use tidegate_model::output::{Item, Outcome};
 use tidegate_model::port::{AgentGrant, BlobError, OpenClaim, PortError};
+use tidegate_model::{ConversationId, Timestamp};
 
 #[derive(Clone)]
 pub(crate) struct Desk {
@@ -97,11 +97,18 @@ impl Desk {
         Ok(false)
     }
 
-    /// The place and content of one message, if the agent sent it or may read its thread.
+    /// Nodes before this version cannot be asked.
+    async fn may_read_past(&self, agent: &AgentGrant, thread: &Thread, at: Timestamp) -> Result<bool, Problem> {
+        let is_known = self.host.ports.ingress.logic_version(agent.tenant).await.is_ok_and(|version| version >= since::OWED_WORK);
+        Ok(is_known
+            && self.host.seats.may_read_past(agent.tenant, agent.seat, thread.conversation, Some(at)).await.map_err(port)?)
+    }
+
+    /// The place and content of one message, if the agent sent it, or may read its thread or its contact.
     pub(crate) async fn open(&self, agent: &AgentGrant, thread: &Thread, n: &str) -> Result<(usize, Stored), Problem> {
         let at = thread.items.iter().position(|item| Ok(item.n) == n.parse()).ok_or_else(unknown)?;
         let Item::Mail { seat, .. } = thread.items[at].item else { return Err(unknown()) };
-        let may_read = self.may_read(agent, thread).await?;
+        let may_read = self.may_read(agent, thread).await? || self.may_read_past(agent, thread, thread.items[at].at).await?;
         if !may_read && seat != agent.seat {
             return Err(unknown());
         }

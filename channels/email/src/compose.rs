@@ -93,6 +93,10 @@ pub fn is_address(address: &str) -> bool {
     address.len() <= 254 && address.chars().all(is_plain) && address.parse::<lettre::Address>().is_ok()
 }
 
+pub(crate) fn is_chinese(text: &str) -> bool {
+    text.chars().any(|c| ('\u{4e00}'..='\u{9fff}').contains(&c))
+}
+
 pub fn reply_subject(message: &Message) -> String {
     format!("Re: {}", bare_subject(&message.subject)).trim_end().to_owned()
 }
@@ -152,7 +156,7 @@ pub fn write(draft: Draft<'_>, settings: &Settings, token: &str, now_s: u64) -> 
         text += &signature;
     }
     html = format!("<div>{html}</div>");
-    let is_chinese = draft.text.chars().any(|c| ('\u{4e00}'..='\u{9fff}').contains(&c));
+    let is_chinese = is_chinese(&draft.text);
     let mut raw = Vec::new();
     if let Some(url) = draft.unsubscribe {
         let label = if is_chinese { "退订" } else { "Unsubscribe" };

@@ -23,7 +23,8 @@ use tidegate_channels::internal::{Dispatched, NotStarted, OutboundAttempt, Outre
 use tidegate_channels::provider::Account;
 use tidegate_channels::provider::health::Operation;
 use tidegate_model::port::{BoxFuture, Delivery, PushAnswer};
-use tidegate_model::{AccountId, ConversationId, CustomerId, TenantId};
+use tidegate_model::survey::Questions;
+use tidegate_model::{AccountId, ContactId, ConversationId, CustomerId, TenantId};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
@@ -187,9 +188,29 @@ impl Running for Leading {
         }
     }
 
+    fn survey_with_link(
+        &self,
+        account: &Account,
+        of: (ConversationId, ContactId),
+        questions: Questions,
+        base_url: Option<String>,
+    ) -> BoxFuture<()> {
+        let leader = self.of(account).filter(|leader| leader.mailbox.settings.surveys);
+        Box::pin(async move {
+            match (leader, base_url) {
+                (Some(leader), Some(base_url)) => leader.send_survey(of, questions, &base_url).await,
+                (Some(leader), None) => leader.mailbox.shared.health.note("a survey needs the node's address; set http.public_url"),
+                (None, _) => {}
+            }
+        })
+    }
+
     fn callback(&self, account: &Account, request: Request) -> BoxFuture<Response> {
-        if let Some(leader) = self.of(account).filter(|_| crate::unsubscribe::token(request.uri()).is_some()) {
+        if let Some(leader) = self.of(account).filter(|_| crate::unsubscribe::LINK.token(request.uri()).is_some()) {
             return Box::pin(async move { leader.mailbox.unsubscribe(request.into_parts().0).await });
+        }
+        if let Some(leader) = self.of(account).filter(|_| crate::survey::LINK.token(request.uri()).is_some()) {
+            return Box::pin(async move { leader.mailbox.answer_survey(request).await });
         }
         match self.of(account).filter(|_| request.method() == Method::POST && request.uri().query() == Some(TRANSCRIPT_QUERY)) {
             Some(leader) => Box::pin(leader.answer_transcript(request)),

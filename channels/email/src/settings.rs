@@ -46,6 +46,9 @@ pub struct Settings {
     pub agent_signature: Option<String>,
     /// An automatic reply to a new thread, sent to one address at most once a day.
     pub acknowledgement: Option<String>,
+    /// Send the policy's survey as a link, when an agent has answered and ended a thread.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub surveys: bool,
     /// The login for IMAP and for sending; defaults to `address`.
     pub username: Option<String>,
     /// A file whose first line is the password, app password or authorisation code. It is read at each login.

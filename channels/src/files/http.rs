@@ -112,7 +112,7 @@ pub(crate) async fn desk_download(
         // An agent may keep thousands of conversations without a claim, so the request names the one to look in.
         if let Some(kept) = named_conversation(raw.as_deref())?
             && (shared.desk_port.is_assignee(tenant, seat, kept).await.map_err(|error| Problem::port(&error))?
-                || has_team_access(shared, tenant, seat, kept).await?)
+                || may_look_up(shared, tenant, seat, kept).await?)
         {
             served.push(kept);
         }
@@ -126,10 +126,13 @@ pub(crate) async fn desk_download(
     answer(shared, result.await)
 }
 
-/// Nodes before this version cannot be asked.
-async fn has_team_access(shared: &Shared, tenant: TenantId, seat: SeatId, conversation: ConversationId) -> Result<bool, Problem> {
+/// Whether the agent may read a conversation that they do not keep. Nodes before this version cannot be asked.
+async fn may_look_up(shared: &Shared, tenant: TenantId, seat: SeatId, conversation: ConversationId) -> Result<bool, Problem> {
     let is_known = shared.ingress.logic_version(tenant).await.is_ok_and(|version| version >= since::OWED_WORK);
-    Ok(is_known && shared.desk_port.has_team_access(tenant, seat, conversation).await.map_err(|error| Problem::port(&error))?)
+    let problem = |error: PortError| Problem::port(&error);
+    Ok(is_known
+        && (shared.desk_port.has_team_access(tenant, seat, conversation).await.map_err(problem)?
+            || shared.desk_port.may_read_past(tenant, seat, conversation, None).await.map_err(problem)?))
 }
 
 fn named_conversation(raw: Option<&str>) -> Result<Option<ConversationId>, Problem> {

@@ -17,7 +17,7 @@ pub use tidegate_people::oidc;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::http::erase::{EraseRows, Erasure, erase_customer, erase_rows_with};
-    pub use crate::http::jobs::{carry_out_deletions, server_api};
+    pub use crate::http::jobs::{carry_out_deletions, notify_absent_agents, server_api};
     pub use crate::http::mail_sign_in::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};
     pub use crate::http::mounted::mount;
     pub use crate::http::workplace::tool_and_form;
@@ -82,6 +82,11 @@ pub mod internal {
     /// Sends invitations and password resets with `mailer`. Only the first call counts.
     pub fn attach_mailer(api: &crate::http::Api, mailer: std::sync::Arc<dyn Mailer>) {
         api.attach_mailer(mailer);
+    }
+
+    /// Where a tenant's people reach the node, if that is known.
+    pub fn base_url(api: &crate::http::Api, tenant: tidegate_model::TenantId) -> Option<String> {
+        api.base_url(tenant)
     }
 
     /// Shows a tenant as marked for drills, or no longer.

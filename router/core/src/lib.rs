@@ -65,10 +65,12 @@ pub mod internal {
     pub use crate::compat::{NewerExits, exit_totals};
     pub use crate::distributor::outbound::Dialling;
     pub use crate::pacer::{Calls as PacedCalls, Pacer};
-    pub use crate::policy::text::parse_with_desk;
+    pub use crate::policy::desk::DeskMail;
+    pub use crate::policy::text::{desk_mail, parse_with_desk};
     pub use crate::tenant::ai_changes::ai_timelines;
     pub use crate::tenant::campaign::{attempt, campaign_pacer, campaigns, is_campaign_contact, whole_ledger};
     pub use crate::tenant::capacity::free_units;
+    pub use crate::tenant::mail::mail_accounts;
 
     /// The latest entry that a tenant has begun to handle.
     pub const fn latest_seq(tenant: &crate::Tenant) -> tidegate_model::Seq {

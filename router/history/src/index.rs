@@ -259,7 +259,7 @@ impl Shared {
         let is_shared = self.is_server() && self.shard.get().is_some();
         let found = workers::map(&Vec::from_iter(0..contacts.len()), |&place| {
             let open = |item: &TranscriptItem| self.open(tenant, contacts[place].1, item.clone());
-            let opened: Vec<_> = items[place].iter().map(open).collect();
+            let opened = self.open_all(tenant, contacts[place].1, &items[place], 0..items[place].len());
             let found = self.index_one(tenant, &opened, profiles[place].as_ref().map(open), &stored[place], mails);
             // The keys may have left with their tenant meanwhile. Its new shard then finds the contact in the queue.
             let lacks_key =

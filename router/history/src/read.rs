@@ -5,6 +5,7 @@ use crate::rows::{CONTACT, Contact, Content, HOUR_MS, conversation_of, conversat
 use crate::sql::{Db, Row, params};
 use crate::{Error, History, Shared, workers};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::ops::Range;
 use std::sync::Arc;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::file::{FileHash, FileRef};
@@ -63,9 +64,37 @@ pub struct Totals {
 
 impl Shared {
     /// An expired body reads as erased, even before it is removed.
-    pub fn open(&self, tenant: TenantId, conversation: ConversationId, mut item: TranscriptItem) -> TranscriptItem {
+    pub fn open(&self, tenant: TenantId, conversation: ConversationId, item: TranscriptItem) -> TranscriptItem {
+        self.open_aged(tenant, conversation, item.at, item)
+    }
+
+    /// Opens `items[range]`. A task's data is as old as the end of its contact, which is among the later items unless it is open.
+    pub(crate) fn open_all(
+        &self,
+        tenant: TenantId,
+        conversation: ConversationId,
+        items: &[TranscriptItem],
+        range: Range<usize>,
+    ) -> Vec<TranscriptItem> {
+        let open = |place: usize| {
+            let item = items[place].clone();
+            let end = || items[place..].iter().find(|later| matches!(later.item, Item::Ended { .. } | Item::Began { .. }));
+            let is_task_data = matches!(item.item, Item::TaskData { .. });
+            let since = if is_task_data { end().map_or(Timestamp::NEVER, |end| end.at) } else { item.at };
+            self.open_aged(tenant, conversation, since, item)
+        };
+        range.map(open).collect()
+    }
+
+    fn open_aged(
+        &self,
+        tenant: TenantId,
+        conversation: ConversationId,
+        since: Timestamp,
+        mut item: TranscriptItem,
+    ) -> TranscriptItem {
         if !item.body.is_empty() && !item.is_erased() {
-            let has_expired = item.at < self.expired_before(tenant, &item.item);
+            let has_expired = since < self.expired_before(tenant, &item.item);
             item.body =
                 if has_expired { Arc::from(ERASED) } else { self.host.decrypt(tenant, conversation, &item.item, item.body) };
         }
@@ -79,15 +108,12 @@ impl Shared {
         tenant: TenantId,
         contacts: &[(ContactId, ConversationId)],
     ) -> Result<Vec<Option<TranscriptItem>>, Error> {
-        let sql = "SELECT n, at_ms, item, body FROM item WHERE tenant = ?1 AND contact = ?2 ORDER BY conversation, at_ms, n";
-        let mut found = vec![None; contacts.len()];
-        let sets: Vec<_> = contacts.iter().map(|(contact, _)| params![tenant.0, contact.0]).collect();
-        db.each(sql, &sets, &mut |place, row| {
-            if let Some(item) = item_of(row).filter(|item| matches!(item.item, Item::TaskData { .. })) {
-                found[place] = Some(item);
-            }
-        })?;
-        Ok(found.into_iter().zip(contacts).map(|(item, (_, conversation))| Some(self.open(tenant, *conversation, item?))).collect())
+        let newest = |(items, (_, conversation)): (Vec<TranscriptItem>, &(_, _))| {
+            let place = items.iter().rposition(|item| matches!(item.item, Item::TaskData { .. }))?;
+            self.open_all(tenant, *conversation, &items, place..place + 1).pop()
+        };
+        let only = r#"AND (item LIKE '%"TaskData"%' OR item LIKE '%"Ended"%')"#;
+        Ok(encrypted_items(db, tenant, contacts, only)?.into_iter().zip(contacts).map(newest).collect())
     }
 
     /// The newest profile that each contact's conversation had before it, as it is stored. At most 32 contacts are looked back.
@@ -146,7 +172,9 @@ impl Shared {
         contacts: &[(ContactId, ConversationId)],
         bodies_only: bool,
     ) -> Result<Vec<Vec<TranscriptItem>>, Error> {
-        self.items_where(db, tenant, contacts, if bodies_only { "AND content <> ''" } else { "" })
+        // The end tells whether a task's data has expired.
+        let only = if bodies_only { r#"AND (content <> '' OR item LIKE '%"Ended"%')"# } else { "" };
+        self.items_where(db, tenant, contacts, only)
     }
 
     /// Those of the contacts whose newest body is erased or has expired.
@@ -176,9 +204,7 @@ impl Shared {
         only: &str,
     ) -> Result<Vec<Vec<TranscriptItem>>, Error> {
         let found = encrypted_items(db, tenant, contacts, only)?;
-        let open = |(items, (_, conversation)): (Vec<_>, &(_, _))| {
-            items.into_iter().map(|item| self.open(tenant, *conversation, item)).collect()
-        };
+        let open = |(items, (_, conversation)): (Vec<_>, &(_, _))| self.open_all(tenant, *conversation, &items, 0..items.len());
         Ok(found.into_iter().zip(contacts).map(open).collect())
     }
 }
@@ -220,10 +246,10 @@ impl History {
         after: u32,
         max: usize,
     ) -> Result<Vec<TranscriptItem>, Error> {
-        let mut items = self.read(|db| stored_items(db, tenant, conversation, ""))?;
+        let items = self.read(|db| stored_items(db, tenant, conversation, ""))?;
         let begins = items.windows(2).rposition(|pair| pair[1].n <= pair[0].n).map_or(0, |before| before + 1);
-        let page = items.drain(begins..).filter(|item| item.n > after).take(max);
-        Ok(page.map(|item| self.shared.open(tenant, conversation, item)).collect())
+        let first = begins + items[begins..].partition_point(|item| item.n <= after);
+        Ok(self.shared.open_all(tenant, conversation, &items, first..first.saturating_add(max).min(items.len())))
     }
 
     /// The number of a conversation's newest item; 0 if there is none. Blocking.

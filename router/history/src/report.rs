@@ -2,6 +2,7 @@
 
 use crate::fold::STATES;
 use crate::people::FormerAgents;
+use crate::responses::OpeningHours;
 use crate::rows::{HOUR_MS, SEGMENT, Segment, answers_of, automation_of, direction_of, exit_of};
 use crate::search::{Conditions, ids_within, within};
 use crate::sql::{Db, Row};
@@ -36,6 +37,17 @@ const BEGAN_ANSWERED: &str = r#"CASE
 pub(crate) const ACCEPTED: &str = "COALESCE((SELECT max(s.accepted_ms) FROM segment s
                                   WHERE s.tenant = ?1 AND s.contact = contact.id AND s.agent = contact.agent), began_ms)";
 
+/// The first agent who accepted the contact in this table, or else its last one.
+pub(crate) fn first_agent(table: &str) -> String {
+    format!(
+        "COALESCE((SELECT s.agent FROM segment s WHERE s.tenant = ?1 AND s.contact = {table}.id AND s.role = ''
+                   AND s.accepted_ms IS NOT NULL ORDER BY s.id LIMIT 1), agent)"
+    )
+}
+
+/// When that agent accepted it.
+pub(crate) const FIRST_ACCEPTED: &str = "COALESCE(assigned_ms, began_ms)";
+
 /// What a report has a row for, in each interval.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Subject {
@@ -59,7 +71,7 @@ pub struct ReportQuery {
     pub queue: Option<QueueName>,
     /// Only these accounts.
     pub accounts: Option<Vec<AccountId>>,
-    /// Only this agent; a contact counts for the last agent who had it.
+    /// Only this agent: the waits that they ended, their own handle time, and all else of the contacts that they had last.
     pub agent: Option<SeatId>,
     /// When that agent had their seat.
     #[doc(hidden)]
@@ -68,6 +80,12 @@ pub struct ReportQuery {
     pub targets: HashMap<QueueName, Millis>,
     /// That of the others.
     pub within: Millis,
+    /// What replaces `targets` for the contacts of `mailboxes`.
+    pub(crate) mail_targets: BTreeMap<QueueName, Millis>,
+    /// The accounts of e-mail.
+    pub(crate) mailboxes: Vec<AccountId>,
+    /// Waits count only in these hours. By default all queues are always open.
+    pub(crate) hours: OpeningHours,
 }
 
 impl ReportQuery {
@@ -82,7 +100,19 @@ impl ReportQuery {
             tenure: None,
             targets: HashMap::new(),
             within: Target::default().within,
+            mail_targets: BTreeMap::new(),
+            mailboxes: Vec::new(),
+            hours: OpeningHours::default(),
         }
+    }
+
+    pub(crate) fn acceptable_wait(&self, queue: QueueName, account: AccountId) -> Millis {
+        let for_mail = self.mail_targets.get(&queue).filter(|_| self.mailboxes.contains(&account));
+        *for_mail.or_else(|| self.targets.get(&queue)).unwrap_or(&self.within)
+    }
+
+    pub(crate) fn wait(&self, queue: QueueName, period: &Range<Timestamp>) -> Millis {
+        self.hours.measure(queue, [period])[1]
     }
 
     /// The place of the interval that holds a time.
@@ -105,6 +135,17 @@ impl ReportQuery {
         wanted.queue_and_accounts(self.queue, self.accounts.as_deref()).and("agent = {}", self.agent.map(|agent| agent.0));
         wanted
     }
+}
+
+/// Holds the contacts of `mailboxes` to acceptable waits of their own.
+pub fn set_mail_targets(query: &mut ReportQuery, targets: BTreeMap<QueueName, Millis>, mailboxes: Vec<AccountId>) {
+    query.mail_targets = targets;
+    query.mailboxes = mailboxes;
+}
+
+/// Counts waits only in these hours.
+pub fn set_opening_hours(query: &mut ReportQuery, hours: OpeningHours) {
+    query.hours = hours;
 }
 
 pub(crate) fn too_large(max: impl std::fmt::Display, what: &str) -> Error {
@@ -233,6 +274,8 @@ struct Builder<'a> {
     tenant: TenantId,
     now: Timestamp,
     former: FormerAgents,
+    /// Whether the query names an AI agent, whose time is no handle time.
+    is_for_ai: bool,
     report: Report,
 }
 
@@ -243,8 +286,14 @@ impl History {
     /// The database cannot be read, or the report is too large.
     pub fn report(&self, tenant: TenantId, query: &ReportQuery, now: Timestamp) -> Result<Report, Error> {
         let (Some(from), Some(to)) = (query.boundaries.first(), query.boundaries.last()) else { return Ok(Report::default()) };
+        let seated_at = query.tenure.as_ref().map_or(Timestamp::NEVER, |tenure| tenure.start);
+        let is_for_ai = match query.agent {
+            Some(seat) => self.labels(tenant)?.agent_at(seat, seated_at).is_some_and(|(_, is_ai)| is_ai),
+            None => false,
+        };
         let report = self.read(|db| {
-            let mut builder = Builder { query, tenant, now, former: FormerAgents::read(db, tenant)?, report: Report::default() };
+            let former = FormerAgents::read(db, tenant)?;
+            let mut builder = Builder { query, tenant, now, former, is_for_ai, report: Report::default() };
             let ids = ids_within(db, tenant, Some(*from), Some(*to))?;
             if ids.end.saturating_sub(ids.start) > CONTACTS_MAX {
                 return Err(too_large(CONTACTS_MAX, "contacts"));
@@ -277,8 +326,36 @@ impl Builder<'_> {
         }
     }
 
+    /// The wanted contacts, and the columns of the wanted part in each: talk time, wrap-up time, transfers, whether it has the wait,
+    /// and whether it has the rest.
+    fn parts(&self) -> (Conditions, String) {
+        let query = self.query;
+        let Some(agent) = query.agent.filter(|_| query.subject != Subject::Agents) else {
+            return (query.filtered(self.tenant, ACCEPTED), "talk_ms, wrap_up_ms, transfers, id, id".to_owned());
+        };
+        let seated = |time: &str| within(time, query.tenure.as_ref());
+        let turns = format!(
+            "FROM segment s WHERE s.tenant = ?1 AND s.contact = contact.id AND s.agent = ?2 AND s.role = '' AND {}",
+            seated("s.accepted_ms")
+        );
+        let sum = |time: &str| format!("(SELECT CAST(COALESCE(sum({time}), 0) AS BIGINT) {turns})");
+        let is_last = format!("agent = ?2 AND {}", seated(ACCEPTED));
+        let columns = format!(
+            "{}, {}, (SELECT count(*) {turns} AND s.outcome = 'transferred'),
+             CASE WHEN {} = ?2 AND {} THEN id END, CASE WHEN {is_last} THEN id END",
+            sum("s.talk_ms"),
+            sum("s.released_ms - s.ended_ms"),
+            first_agent("contact"),
+            seated(FIRST_ACCEPTED),
+        );
+        let mut wanted = Conditions::new(self.tenant);
+        wanted.and(&format!("({is_last} OR EXISTS (SELECT 1 {turns}))"), Some(agent.0));
+        wanted.queue_and_accounts(query.queue, query.accounts.as_deref());
+        (wanted, columns)
+    }
+
     fn contacts(&mut self, db: &mut Db, ids: Range<u64>) -> Result<(), Error> {
-        let mut wanted = self.query.filtered(self.tenant, ACCEPTED);
+        let (mut wanted, part) = self.parts();
         wanted.and("id >= {}", Some(ids.start)).and("id < {}", Some(ids.end));
         let boundaries = &self.query.boundaries;
         wanted.and("began_ms + 0 >= {}", boundaries.first().copied()).and("began_ms + 0 < {}", boundaries.last().copied());
@@ -298,8 +375,8 @@ impl Builder<'_> {
         };
         let sql = format!(
             "SELECT {subject}, began_ms, ticket_due_ms, ended_ms, outcome, requested_ms, assigned_ms, queue, automation, returned_ms,
-                    solved, satisfied, recommends, talk_ms, wrap_up_ms, transfers, disposition, reason, direction, is_call, is_waiting,
-                    {WAS_ANSWERED}, {BEGAN_ANSWERED}
+                    solved, satisfied, recommends, disposition, reason, direction, is_call, is_waiting,
+                    {WAS_ANSWERED}, {BEGAN_ANSWERED}, account, {part}
              FROM contact WHERE {}",
             wanted.sql
         );
@@ -308,53 +385,64 @@ impl Builder<'_> {
 
     fn contact(&mut self, row: &dyn Row) {
         let (subject, began) = (row.int(0), Timestamp(row.int(1)));
+        let queue = QueueName(row.int(7));
+        let direction = direction_of(row.text(15));
+        let [has_wait, has_rest] = [24, 25].map(|column| row.optional(column).is_some());
         if row.optional(2).is_some() {
-            return self.add(began, subject, |metrics| metrics.tickets += 1);
+            if has_rest {
+                self.add(began, subject, |metrics| metrics.tickets += 1);
+            }
+            return;
         }
         let Some(ended) = row.time(3) else {
             let has_entered = row.optional(5).or(row.optional(6)).is_some();
-            let is_scheduled = direction_of(row.text(18)) == Direction::Inbound && row.int(7) != 0 && !has_entered;
-            if !is_scheduled {
+            let is_scheduled = direction == Direction::Inbound && !queue.is_none() && !has_entered;
+            if has_rest && !is_scheduled {
                 self.add(began, subject, |metrics| metrics.open += 1);
             }
             return;
         };
-        let Some(exit) = exit_of(row.text(4), row.int(17)) else { return };
-        let passage =
-            Passage { arrived_ms: began.0, asked_ms: row.optional(5), left_queue_ms: row.optional(6).unwrap_or(ended.0), exit };
-        let within = self.query.targets.get(&QueueName(row.int(7))).unwrap_or(&self.query.within).0;
+        let Some(exit) = exit_of(row.text(4), row.int(14)) else { return };
+        let left_queue = row.time(6).unwrap_or(ended);
+        let left_queue = row.time(5).map_or(left_queue, |asked| asked + self.query.wait(queue, &(asked..left_queue)));
+        let passage = Passage { arrived_ms: began.0, asked_ms: row.optional(5), left_queue_ms: left_queue.0, exit };
+        let within = self.query.acceptable_wait(queue, AccountId(row.int(20) as u32)).0;
         let (automation, answers) = (automation_of(row.text(8)), answers_of(row, 10));
         let (solved, again_after) = (answers[0].map(|word| word.value() == 1), row.time(9).map(|at| at.since(ended)));
         let known = Known { exit, solved, again_after, age: self.now.since(ended) };
-        let [talk, wrap_up, transfers, disposition] = [13, 14, 15, 16].map(|column| row.int(column));
-        let (direction, is_cancelled) = (direction_of(row.text(18)), matches!(exit, Exit::Cancelled(_)));
-        let is_dialled = direction == Direction::Outbound && row.int(19) > 0;
-        let counted = counted_exit(exit, row.optional(6).is_some() && row.int(20) == 0);
+        let [talk, wrap_up] = [21, 22].map(|column| if self.is_for_ai { 0 } else { row.int(column) });
+        let is_dialled = direction == Direction::Outbound && row.int(16) > 0;
+        let counted = counted_exit(exit, row.optional(6).is_some() && row.int(17) == 0);
         self.add(began, subject, |metrics| {
-            record_as(&mut metrics.counts, &passage, counted, within);
-            metrics.cancelled += u64::from(is_cancelled);
+            let contacts = metrics.counts.contacts;
+            if has_wait {
+                record_as(&mut metrics.counts, &passage, counted, within);
+            }
+            metrics.counts.contacts = contacts + u64::from(has_rest);
+            metrics.transfers += row.int(23);
+            if direction != Direction::Outbound {
+                metrics.handled += u64::from(talk + wrap_up > 0);
+                metrics.talk.0 += talk;
+                metrics.wrap_up.0 += wrap_up;
+            } else if talk + wrap_up > 0 {
+                metrics.add_outbound_handling(Some(exit), Millis(talk + wrap_up));
+            }
+            if !has_rest {
+                return;
+            }
+            metrics.cancelled += u64::from(matches!(exit, Exit::Cancelled(_)));
             metrics.missed += u64::from(exit == Exit::Missed && passage.asked_ms.is_some());
             metrics.abandoned_in_menu += u64::from(exit == Exit::AbandonedInMenu);
             metrics.internal += u64::from(direction == Direction::Internal);
+            metrics.outbound += u64::from(direction == Direction::Outbound);
             if is_dialled || matches!(exit, Exit::NotConnected(_)) {
-                metrics.add_dial(counted, row.int(21) > 0, row.int(22) > 0);
+                metrics.add_dial(counted, row.int(18) > 0, row.int(19) > 0);
             }
             if direction == Direction::Inbound {
                 metrics.judged.record(&known, automation);
             }
             metrics.judged.surveys.score(answers.into_iter().flatten());
-            if direction == Direction::Outbound {
-                metrics.outbound += 1;
-                if talk + wrap_up > 0 {
-                    metrics.add_outbound_handling(Some(exit), Millis(talk + wrap_up));
-                }
-            } else {
-                metrics.handled += u64::from(talk + wrap_up > 0);
-                metrics.talk.0 += talk;
-                metrics.wrap_up.0 += wrap_up;
-            }
-            metrics.transfers += transfers;
-            metrics.add_disposition(ReasonName(disposition));
+            metrics.add_disposition(ReasonName(row.int(13)));
         });
     }
 

@@ -6,6 +6,7 @@
 pub(crate) use crate::index::row_id;
 
 use crate::index::{reference_of, text_of};
+use crate::report::{FIRST_ACCEPTED, first_agent};
 use crate::rows::{CONTACT, Contact, SEGMENT, Segment, conversation_text, customer_text};
 use crate::sql::{Db, Dialect, Value, params};
 use crate::words::{Query, Term, hashes_text, wanted_hashes};
@@ -127,11 +128,17 @@ impl Search {
             Counted::Handled => ("direction <> 'outbound'", " AND id IN (SELECT contact FROM segment WHERE tenant = ?1"),
         };
         wanted.sql += &format!(" AND {condition}{more}");
-        wanted.queue_and_accounts(self.queue, self.accounts.as_deref()).and("agent = {}", self.agent.map(|agent| agent.0));
+        let is_wait = matches!(counted, Counted::Offered | Counted::Answered | Counted::Abandoned);
+        let of_agent = if is_wait { first_agent("c") + " = {}" } else { "agent = {}".to_owned() };
+        wanted.queue_and_accounts(self.queue, self.accounts.as_deref()).and(&of_agent, self.agent.map(|agent| agent.0));
         if self.tenure.is_some() {
             let accepted = "COALESCE((SELECT max(s.accepted_ms) FROM segment s
                                       WHERE s.tenant = ?1 AND s.contact = c.id AND s.agent = c.agent), began_ms)";
-            let seated = if counted == Counted::Handled { "offered_ms" } else { accepted };
+            let seated = match counted {
+                Counted::Handled => "offered_ms",
+                _ if is_wait => FIRST_ACCEPTED,
+                _ => accepted,
+            };
             wanted.sql += &format!(" AND {}", within(seated, self.tenure.as_ref()));
         }
         if counted == Counted::Handled {

@@ -8,7 +8,7 @@ use crate::sql::{Row, params};
 use crate::{Error, History};
 use std::collections::BTreeMap;
 use tidegate_model::record::Exit;
-use tidegate_model::{Millis, QueueName, TenantId, Timestamp};
+use tidegate_model::{AccountId, Millis, QueueName, TenantId, Timestamp};
 use tidegate_outcomes::internal::counted_exit;
 
 /// The counts of one row. All but `open` are of ended stays.
@@ -50,7 +50,7 @@ pub struct StayMetrics {
 
 impl StayMetrics {
     /// `handle_time` is known once the stay's agent is free again.
-    fn add(&mut self, stay: &Stay, handle_time: Option<Millis>, within: Millis) {
+    fn add(&mut self, stay: &Stay, handle_time: Option<Millis>, wait: Option<Millis>, within: Millis) {
         if stay.ended_at.is_none() {
             self.open += 1;
             return;
@@ -71,7 +71,7 @@ impl StayMetrics {
         self.offered += 1;
         self.ai_accepted += u64::from(stay.is_ai && stay.accepted_at.is_some());
         self.missed += u64::from(exit == Some(Exit::Missed));
-        match stay.accepted_at.map(|at| at.since(stay.entered_at)) {
+        match wait {
             Some(wait) if exit.is_none_or(Exit::was_served) => {
                 self.answered += 1;
                 self.answered_within += u64::from(wait <= within);
@@ -101,16 +101,17 @@ pub fn stay_report(history: &History, tenant: TenantId, query: &ReportQuery) -> 
         wanted.and("entered_ms >= {}", query.boundaries.first().copied()).and("entered_ms < {}", query.boundaries.last().copied());
         let sql = format!(
             "SELECT {}, (SELECT s.talk_ms + s.released_ms - s.ended_ms FROM segment s
-                         WHERE s.tenant = ?1 AND s.contact = stay.contact AND s.id = stay.segment) FROM stay WHERE {}",
+                         WHERE s.tenant = ?1 AND s.contact = stay.contact AND s.id = stay.segment), account FROM stay WHERE {}",
             Stay::COLUMNS,
             wanted.sql
         );
         db.scan(&sql, wanted.params, |row: &dyn Row| {
             let (stay, handle_time) = (Stay::read(row), row.optional(12).map(Millis));
-            let within = *query.targets.get(&stay.queue).unwrap_or(&query.within);
+            let within = query.acceptable_wait(stay.queue, AccountId(row.int(13) as u32));
+            let wait = stay.accepted_at.map(|at| query.wait(stay.queue, &(stay.entered_at..at)));
             if rows.len() <= ROWS_MAX {
-                rows.entry((query.interval(stay.entered_at), stay.queue)).or_default().add(&stay, handle_time, within);
-                total.add(&stay, handle_time, within);
+                rows.entry((query.interval(stay.entered_at), stay.queue)).or_default().add(&stay, handle_time, wait, within);
+                total.add(&stay, handle_time, wait, within);
             }
         })?;
         Ok((rows, total))

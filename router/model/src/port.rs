@@ -273,6 +273,18 @@ pub trait SeatPort: Send + Sync + 'static {
         Box::pin(core::future::ready(Ok(false)))
     }
 
+    /// Whether the history lets the agent read a contact of the conversation: any, or the one that was open `at`.
+    fn may_read_past(
+        &self,
+        tenant: TenantId,
+        seat: SeatId,
+        conversation: ConversationId,
+        at: Option<crate::Timestamp>,
+    ) -> BoxFuture<Result<bool, PortError>> {
+        let _ = (tenant, seat, conversation, at);
+        Box::pin(core::future::ready(Ok(false)))
+    }
+
     /// A number for each of the agent's lists, "mine" and "unassigned", that changes when the list does.
     fn list_versions(&self, tenant: TenantId, seat: SeatId) -> BoxFuture<Result<(u64, u64), PortError>> {
         let _ = (tenant, seat);

@@ -41,12 +41,23 @@ pub struct Task<'a> {
     pub timeout: Option<Millis>,
     /// The command is refused unless this is still the number of the conversation's newest transcript item.
     pub expected_n: Option<u32>,
+    /// For [`TaskAction::Create`]: nobody reads the conversation, so replies in it are refused. From version 11 of the deciding code.
+    pub lacks_recipient: bool,
 }
 
 impl<'a> Task<'a> {
     /// A command without data.
     pub const fn new(action: TaskAction<'a>, fingerprint: u32) -> Self {
-        Self { action, fingerprint, reference: 0, body: &[], starts_at: None, timeout: None, expected_n: None }
+        Self {
+            action,
+            fingerprint,
+            reference: 0,
+            body: &[],
+            starts_at: None,
+            timeout: None,
+            expected_n: None,
+            lacks_recipient: false,
+        }
     }
 
     /// The same command with the caller's data.
@@ -62,6 +73,9 @@ impl<'a> Task<'a> {
         }
         if matches!(self.action, TaskAction::ForceCancel { .. }) {
             return crate::internal::since::FORCED_CANCEL;
+        }
+        if self.lacks_recipient {
+            return crate::internal::since::OWED_WORK;
         }
         let is_plain = self.starts_at.is_none() && self.timeout.is_none() && self.expected_n.is_none();
         if is_plain { TASKS_SINCE } else { crate::internal::since::TASK_TIMES }

@@ -25,6 +25,7 @@ pub use tidegate_webhook as webhook;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::commit::{commit, set_commit};
+    pub use crate::node::archive::{ReadRights, Reader};
     pub use crate::node::blocking::block_with;
     pub use crate::node::builder::NodeBuilder;
     pub use crate::node::lifecycle::{recheck_connections, refuse_inactive_with};

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use tidegate_model::TenantId;
 use tidegate_store::auth::Role;
 
+const PRODUCT: &str = "Tidegate";
 const RESET_LIFE_MS: u64 = 3_600_000;
 /// What [`base_url_of`] accepts, as a regular expression.
 pub const BASE_URL_PATTERN: &str = r"^https?://[A-Za-z0-9\[][A-Za-z0-9._~:/\[\]-]{0,199}$";
@@ -147,12 +148,28 @@ impl Administration {
         if mailboxes.is_empty() {
             return Err(NotMailed::NoMailbox);
         }
-        let recorded = || {
-            let colleagues = self.stored_users(Some(user.tenant.map_or(NODE, TenantId)));
-            colleagues.into_iter().filter_map(|other| other.base_url).max_by_key(|(_, at_ms)| *at_ms).map(|(url, _)| url)
-        };
+        let recorded = || self.recorded_base_url(user.tenant.map_or(NODE, TenantId));
         let base_url = mailer.public_url().or_else(recorded).ok_or(NotMailed::NoBaseUrl)?;
         Ok(Route { mailer, to, mailboxes, base_url })
+    }
+
+    /// Where an administrator of these users last reached the node.
+    fn recorded_base_url(&self, home: TenantId) -> Option<String> {
+        self.stored_users(Some(home))
+            .into_iter()
+            .filter_map(|user| user.base_url)
+            .max_by_key(|(_, at_ms)| *at_ms)
+            .map(|(url, _)| url)
+    }
+
+    /// Where a tenant's links lead, if they hold no secret of a user.
+    pub fn base_url(&self, tenant: TenantId) -> Option<String> {
+        self.mailer.get()?.public_url().or_else(|| self.recorded_base_url(tenant)).or_else(|| self.recorded_base_url(NODE))
+    }
+
+    /// What a tenant's people call it.
+    pub(crate) fn team_name(&self, tenant: TenantId) -> String {
+        self.tenant_name(tenant).or_else(|| self.mailer.get()?.brand_name(tenant)).unwrap_or_else(|| PRODUCT.to_owned())
     }
 
     /// The node's only tenant, unless it has an administrator of its own, who must not read the links of users of all tenants.
@@ -164,23 +181,27 @@ impl Administration {
         (!has_token && !self.stored_users(Some(tenant)).iter().any(|user| user.has_role(Role::Admin))).then_some(tenant)
     }
 
-    /// Tries one mailbox after the other.
     async fn send(&self, route: Route, user: &User, purpose: Purpose, code: &str, language: Language) -> Result<String, NotMailed> {
         let Route { mailer, to, mailboxes, base_url } = route;
-        let team = user.tenant.map(TenantId).or_else(|| self.sole_tenant()).and_then(|tenant| self.tenant_name(tenant));
-        let [subject, lead, action, footer] = texts(purpose, language, team.as_deref().unwrap_or("Tidegate"), &user.login);
+        let team = user.tenant.map(TenantId).or_else(|| self.sole_tenant()).map(|tenant| self.team_name(tenant));
+        let [subject, lead, action, footer] = texts(purpose, language, team.as_deref().unwrap_or(PRODUCT), &user.login);
         let tag = if language == Language::Chinese { "zh" } else { "en" };
         let mark = if matches!(purpose, Purpose::Reset) { "&reset=1" } else { "" };
         let link = format!("{base_url}/sign-in/?lang={tag}#invitation={code}{mark}");
-        let (mail, mut failure) = (Mail { to, subject, lead, action, link, footer }, NotMailed::NoMailbox);
-        for mailbox in mailboxes {
-            match mailer.send(&mailbox, mail.clone()).await {
-                Ok(()) => return Ok(mailbox.address),
-                Err(cause) => failure = NotMailed::Failed(cause),
-            }
-        }
-        Err(failure)
+        send_through(&*mailer, mailboxes, Mail { to, subject, lead, action, link, footer }).await
     }
+}
+
+/// Tries one mailbox after the other. Returns the sender's address.
+pub(crate) async fn send_through(mailer: &dyn Mailer, mailboxes: Vec<Mailbox>, mail: Mail) -> Result<String, NotMailed> {
+    let mut failure = NotMailed::NoMailbox;
+    for mailbox in mailboxes {
+        match mailer.send(&mailbox, mail.clone()).await {
+            Ok(()) => return Ok(mailbox.address),
+            Err(cause) => failure = NotMailed::Failed(cause),
+        }
+    }
+    Err(failure)
 }
 
 /// The subject, the lead, the link's label and the footer.

@@ -16,6 +16,7 @@ mod first_administrator;
 mod lifecycle;
 mod mailer;
 mod memberships;
+mod new_work;
 pub mod oidc;
 mod own_seat;
 mod passwords;
@@ -52,6 +53,7 @@ pub mod internal {
     pub use crate::first_administrator::first_administrator_code;
     pub use crate::lifecycle::{Deletion, Lifecycle, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
     pub use crate::mailer::{Mail, Mailbox, Mailer};
+    pub use crate::new_work::NewWork;
     pub use crate::placement::WantedPlace;
     pub use crate::policy_parts::{Part, PartError, PartKind};
     pub use crate::policy_text::{Change, EditedText};

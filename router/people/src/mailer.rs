@@ -7,6 +7,8 @@ use tidegate_model::TenantId;
 pub trait Mailer: Send + Sync {
     /// `http.public_url`, without a slash at its end.
     fn public_url(&self) -> Option<String>;
+    /// The name that a tenant shows to its customers.
+    fn brand_name(&self, tenant: TenantId) -> Option<String>;
     /// Those of all tenants.
     fn mailboxes(&self) -> Vec<Mailbox>;
     /// Fails with what the mail server said, or else why the message may not have left.

@@ -75,6 +75,7 @@ pub(crate) fn execute(backend: &dyn Backend, tenant: TenantId, call: &Call) -> A
         Call::Status(seat) => wrap(seats.status(tenant, seat), Answer::Status),
         Call::IsAssignee(seat, conversation) => wrap(seats.is_assignee(tenant, seat, conversation), Answer::Flag),
         Call::HasTeamAccess(seat, conversation) => wrap(seats.has_team_access(tenant, seat, conversation), Answer::Flag),
+        Call::MayReadPast(seat, conversation, at) => wrap(seats.may_read_past(tenant, seat, conversation, at), Answer::Flag),
         Call::ListVersions(seat) => wrap(seats.list_versions(tenant, seat), Answer::ListVersions),
         Call::Clock => wrap(seats.clock(tenant), Answer::Clock),
         Call::Context(conversation) => {

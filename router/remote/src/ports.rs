@@ -295,6 +295,8 @@ impl SeatPort for RoutedPorts {
             Key::Seat(tenant, seat), Call::IsAssignee(seat, conversation), Flag;
         has_team_access(tenant, seat: SeatId, conversation: ConversationId) -> bool = seats,
             Key::Seat(tenant, seat), Call::HasTeamAccess(seat, conversation), Flag;
+        may_read_past(tenant, seat: SeatId, conversation: ConversationId, at: Option<Timestamp>) -> bool = seats,
+            Key::Seat(tenant, seat), Call::MayReadPast(seat, conversation, at), Flag;
         list_versions(tenant, seat: SeatId) -> (u64, u64) = seats, Key::Seat(tenant, seat), Call::ListVersions(seat), ListVersions;
         clock(tenant) -> (Timestamp, i64) = seats, Key::Tenant(tenant), Call::Clock, Clock;
         history(tenant, seat: SeatId, conversation: ConversationId) -> Vec<OtherConversation> = seats,

@@ -94,6 +94,7 @@ pub(crate) enum Call {
     Introduce(ConversationId, String),
     Replies(ConversationId, Replies),
     HasTeamAccess(SeatId, ConversationId),
+    MayReadPast(SeatId, ConversationId, Option<tidegate_model::Timestamp>),
 }
 
 #[derive(Serialize, Deserialize)]

@@ -25,6 +25,10 @@ impl Mailer for Mailboxes {
         self.public_url.clone()
     }
 
+    fn brand_name(&self, tenant: tidegate_model::TenantId) -> Option<String> {
+        self.channels.upgrade()?.brand_name(tenant)
+    }
+
     fn mailboxes(&self) -> Vec<Mailbox> {
         let describe = |one: Configured| {
             let address = one.config.downcast_ref::<Settings>()?.address.clone();

@@ -220,6 +220,13 @@ impl Channels {
         wanted.tenants.values().flat_map(|own| &own.0).filter(|one| one.section == Email::SECTION).cloned().collect()
     }
 
+    /// The name that a tenant's first web inbox with one shows to visitors.
+    pub(super) fn brand_name(&self, tenant: TenantId) -> Option<String> {
+        let wanted = self.shared.wanted.read();
+        let mut inboxes = wanted.tenants.get(&tenant)?.0.iter().filter(|one| one.section == Web::SECTION);
+        inboxes.find_map(|inbox| inbox.settings["face"]["display"]["en"].as_str().map(str::to_owned))
+    }
+
     /// Has the leader of a tenant's cell send an invitation or a password reset, given as JSON.
     pub(super) fn send_account_mail(&self, tenant: TenantId, mailbox: &str, body: Vec<u8>) -> BoxFuture<Result<(), String>> {
         let cell = self.cells.iter().find(|cell| cell.node.residents().contains(&tenant)).cloned();

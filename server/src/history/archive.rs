@@ -5,17 +5,32 @@ use std::collections::BTreeSet;
 use std::io;
 use std::ops::Range;
 use std::sync::Arc;
-use tidegate_history::History;
+use tidegate_history::{History, Search};
 use tidegate_model::file::{FileFacts, FileHash};
 use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::{ConversationId, TenantId, Timestamp};
 use tidegate_router::blobs::Reference;
+use tidegate_router::internal::{ReadRights, Reader};
 use tidegate_router::node::Archive;
 
 pub(super) struct NodeArchive {
     pub history: History,
     pub host: Arc<NodeHost>,
+}
+
+impl ReadRights for NodeArchive {
+    fn may_read(&self, tenant: TenantId, reader: &Reader, conversation: ConversationId, at: Option<Timestamp>) -> io::Result<bool> {
+        let mut search = Search::default();
+        search.tenure = Some(self.history.own_tenure(tenant, reader.seat, reader.removals).map_err(io::Error::other)?);
+        search.agent = Some(reader.seat);
+        search.team_queues.clone_from(&reader.team_queues);
+        search.among = Some((Vec::new(), vec![conversation]));
+        search.to = at.map(|at| Timestamp(at.0 + 1));
+        search.max = 1;
+        let (newest, _) = self.history.search(tenant, &search).map_err(io::Error::other)?;
+        Ok(newest.first().is_some_and(|found| at.zip(found.contact.ended_at).is_none_or(|(at, ended)| at <= ended)))
+    }
 }
 
 impl Archive for NodeArchive {

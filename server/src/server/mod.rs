@@ -446,6 +446,7 @@ impl Server {
         let sign_ins = MailSignIns::new(&resources, audit.clone(), &secret, public_url, (listener::is_tls(&admission), address));
         tidegate_router::internal::attach_mail_sign_in(&api, Arc::new(sign_ins));
         tidegate_router::internal::attach_mailer(&api, Arc::new(channels::account_mail::Mailboxes::new(&channels, public_url)));
+        tidegate_router::internal::notify_absent_agents(&api, &jobs);
         let limited = Arc::downgrade(&sockets);
         cells.first().gauges().export(
             "tidegate_web_sessions_limited_total",

@@ -161,7 +161,7 @@ impl<'s> Model<'s> {
         let needs_rate =
             |queue: &QueueModel<'_>| queue.pattern.is_none() && (queue.stated_per_ms.is_none() || self.traffic.from_ms > 0);
         let problem = if finished < HANDLED_MIN {
-            format!("this node has seen agents finish {finished} contacts; a forecast needs {HANDLED_MIN}")
+            format!("agents have finished {finished} contacts so far; a forecast needs {HANDLED_MIN}")
         } else if snapshot.observed_ms < OBSERVED_MS_MIN && self.queues.iter().any(needs_rate) {
             let (seen, needed) = (snapshot.observed_ms / 1_000, OBSERVED_MS_MIN / 1_000);
             format!("this node has seen {seen} s of traffic; wait until it has seen {needed} s, or state traffic.per_hour")

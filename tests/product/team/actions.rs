@@ -24,10 +24,10 @@ const fn action(name: &'static str, weight: usize, run: fn(&mut Team, u32, u32) 
     Action { name, weight, run }
 }
 
-pub(super) static ACTIONS: [Action; 16] = [
+pub(super) static ACTIONS: [Action; 17] = [
     action("write", 24, write),
     action("end_chat", 8, end_chat),
-    action("ask_for_a_later_reply", 4, |team, who, _| as_visitor(team, who, "call_back").map(drop)),
+    action("ask_for_a_later_reply", 4, ask_for_a_later_reply),
     action("reply", 18, |team, who, choice| reply(team, who, choice, false)),
     action("reply_in_vain", 3, |team, who, choice| reply(team, who, choice, true)),
     action("note", 2, |team, who, choice| {
@@ -43,6 +43,7 @@ pub(super) static ACTIONS: [Action; 16] = [
     action("decline", 4, decline),
     action("leave_the_desk", 9, leave_the_desk),
     action("restart", 1, |team, _, _| team.office.site.restart(HOUR_MS, || Ok(())).and_then(|()| team.office.await_ready())),
+    action("crash", 1, |team, _, _| team.office.site.crash(HOUR_MS).and_then(|()| team.office.await_ready())),
 ];
 
 const fn seat_of(who: u32) -> u32 {
@@ -71,16 +72,23 @@ fn write(team: &mut Team, who: u32, _: u32) -> Checked {
     Ok(())
 }
 
-/// The visitor, if the server has taken their request.
-fn as_visitor(team: &Team, who: u32, request: &str) -> Checked<Option<u32>> {
+fn end_chat(team: &mut Team, who: u32, _: u32) -> Checked {
     let visitors = team.office.customers.iter().filter(|(customer, _)| address_of(**customer).is_none());
-    let Some((customer, token)) = choose(visitors, who) else { return Ok(None) };
-    Ok(team.office.post(token, request, json!({ "client_msg_id": team.office.site.new_number().to_string() }))?.map(|_| *customer))
+    let Some((_, token)) = choose(visitors, who) else { return Ok(()) };
+    team.office.post(token, "leave", json!({ "client_msg_id": team.office.site.new_number().to_string() })).map(drop)
 }
 
-fn end_chat(team: &mut Team, who: u32, _: u32) -> Checked {
-    as_visitor(team, who, "leave")?.into_iter().for_each(|customer| team.witness.left(customer));
-    Ok(())
+/// A visitor writes while nobody is ready for offers, and does not want to wait.
+fn ask_for_a_later_reply(team: &mut Team, who: u32, _: u32) -> Checked {
+    pause_all(team)?;
+    let visitor = who * 2 % CUSTOMERS;
+    write(team, visitor, 0)?;
+    let body = json!({ "client_msg_id": team.office.site.new_number().to_string() });
+    team.office.post(&team.office.customers[&visitor], "call_back", body).map(drop)
+}
+
+fn pause_all(team: &Team) -> Checked {
+    (1..=SEATS).try_for_each(|seat| team.office.command(seat, json!({ "act": "pause", "reason": "meeting" })).map(drop))
 }
 
 /// Brings an agent to their desk, ready, and returns the desk.
@@ -159,9 +167,7 @@ fn take(team: &mut Team, who: u32, choice: u32) -> Checked {
 
 /// A customer writes while nobody is ready for offers, and an agent picks from the list.
 fn pick(team: &mut Team, who: u32, choice: u32) -> Checked {
-    for seat in 1..=SEATS {
-        team.office.command(seat, json!({ "act": "pause", "reason": "meeting" }))?;
-    }
+    pause_all(team)?;
     write(team, choice, 0)?;
     let seat = seat_of(who);
     team.office.command(seat, json!({ "act": "sign_in" }))?;

@@ -42,7 +42,7 @@ struct Week {
 fn week(seed: u64, release: Release) -> Checked<Week> {
     let mut team = Team { office: Office::open(release)?, witness: Witness::default() };
     // A cluster's node frees its directory only when its process ends.
-    let possible = ACTIONS.iter().filter(|action| release == Release::Current || action.name != "restart");
+    let possible = ACTIONS.iter().filter(|action| release == Release::Current || !["restart", "crash"].contains(&action.name));
     let urn: Vec<_> = possible.flat_map(|action| std::iter::repeat_n(action, action.weight)).collect();
     let mut random = Random(seed);
     let mut minutes_left = WEEK_MINUTES;

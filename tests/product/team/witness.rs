@@ -67,11 +67,6 @@ impl Witness {
         }
     }
 
-    /// A visitor who has their answer and ends the chat wants no more.
-    pub(super) fn left(&mut self, customer: u32) {
-        self.debts.retain(|word, debt| *debt != Debt::OpenReply || self.customers[word] != customer);
-    }
-
     pub(super) fn check_lists(&mut self, office: &Office) -> Checked {
         let shown = office.listed(1, "all")?.iter().map(|row| office.screen(row)).collect::<Checked<String>>()?;
         for (word, debt) in self.debts.extract_if(.., |word, _| !shown.contains(word)) {

@@ -196,7 +196,9 @@ fn customer_actions() -> Vec<InboundAct<'static>> {
     actions.push(A::Task(Task::new(TaskAction::ForceCancel { contact, reason: ReasonName(57) }, 58).with_data(59, BODY)));
     let [mut timed, mut conditional, _] = tasks.map(|action| Task::new(action, 58).with_data(59, BODY));
     (timed.starts_at, timed.timeout, conditional.expected_n) = (Some(Timestamp(60)), Some(Millis(61)), Some(62));
-    actions.extend([timed, conditional].map(A::Task));
+    let mut unread = Task::new(tasks[0], 58);
+    unread.lacks_recipient = true;
+    actions.extend([timed, conditional, unread].map(A::Task));
     let (key, seat, node) =
         (AttemptKey { campaign: CampaignId(63), serial: 64, row: 65, attempt: 66, address: 67 }, SeatId(68), NodeId(69));
     let steps = [
@@ -276,7 +278,9 @@ fn log_entries() {
     let (account, conversation, event, customer) = (AccountId(11), ConversationId(12), EventId(13), CustomerId(14));
     for act in customer_actions() {
         // The first tasks were recorded before they had these fields.
-        let name = format!("customer {act:?}").replace(", starts_at: None, timeout: None, expected_n: None", "");
+        let name = format!("customer {act:?}")
+            .replace(", lacks_recipient: false", "")
+            .replace(", starts_at: None, timeout: None, expected_n: None", "");
         add(name, Input::Inbound(Inbound { account, conversation, event, customer, known_n: 15, act }));
     }
     for act in agent_actions() {

@@ -154,7 +154,7 @@ fn ask(base: &str, token: &str, path: &str) -> Answer {
 }
 
 /// The same once it succeeds and the history has caught up.
-fn get(base: &str, path: &str) -> Value {
+pub(super) fn get(base: &str, path: &str) -> Value {
     until(path, || {
         let answer = ask(base, Site::ADMIN, path);
         assert!([200, 503].contains(&answer.status), "{path}: {}", answer.text);

@@ -24,6 +24,62 @@ async fn a_pause_reason_that_the_policy_lacks_is_reported_by_its_text() {
     assert_eq!(centre.query("SELECT reason FROM agent_states WHERE agent = 1 AND until_ms IS NULL"), "school run");
 }
 
+on_both!(an_agent_filter_gives_each_their_own_wait_and_transfer);
+
+async fn an_agent_filter_gives_each_their_own_wait_and_transfer(centre: Centre) {
+    let node = centre.site.start();
+    let base = &node.base();
+    let mut lin = node.desk("Lin").await;
+    let mut page = node.customer().await;
+    let claim = meet(&mut page, &mut lin).await;
+    let file = soon("an upload", page.upload("receipt.txt", "text/plain", b"paid".to_vec())).await;
+    soon("a file", page.send_file(&file)).await;
+    let mut wang = node.desk("Wang").await;
+    soon("transfer", lin.transfer_to_queue(&claim.claim, "support")).await;
+    let second = take(&mut wang).await;
+    soon("wrap-up", lin.wrap_up(&claim.claim, "no-sale")).await;
+    soon("a reply", wang.send_text(&second.claim, "Refunded")).await;
+    soon("end", wang.end(&second.claim)).await;
+    soon("wrap-up", wang.wrap_up(&second.claim, "solved")).await;
+
+    let total = |filter: &str| get(base, &format!("reports/queues?{ALWAYS}{filter}"))["total"].take();
+    let counts = |total: &Value| fields(total, ["contacts", "answered", "handled", "transfers"]);
+    let [all, first, last] = ["", "&agent=1", "&agent=3"].map(total);
+    assert_eq!([counts(&first), counts(&last)], [json!([0, 1, 1, 1]), json!([1, 0, 1, 0])]);
+    assert!((number(&first["aht_s"]) + number(&last["aht_s"]) - number(&all["aht_s"])).abs() < 0.01, "{first} {last} {all}");
+    assert_eq!([1, 3].map(|seat| super::found(base, &format!("counted=answered&agent={seat}")).len()), [1, 0]);
+
+    // Whoever may look a conversation up may also open its files.
+    let path = format!("/v1/desk/files/{}?conversation={}", file.file, claim.conversation);
+    let token = |name| crate::serve::access::link(&node, name).expect("a token");
+    assert_eq!(["Lin", "Chen"].map(|name| node.admin_request("GET", &path, &token(name), "", "").status), [200, 404]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_wait_can_count_only_opening_hours() {
+    let centre = Centre::new(None);
+    centre.site.edit("policy.toml", "wrap_up = \"15s\"", "hours = 'office'\nclosed = 'wait'\nasync = true");
+    centre.site.edit(
+        "policy.toml",
+        "[desk]",
+        "[[hours]]\nname = 'office'\nzone = 'UTC'\nopen = { mon-fri = '09:00-17:00' }\n[desk]",
+    );
+    let server = centre.start_at("2031-03-01T12:00:00Z").await;
+    let mut page = customer(&server.base()).await;
+    soon("a message on Saturday", page.send_text("Hello")).await;
+    server.drain().await.expect("drained");
+    let server = centre.start_at("2031-03-03T09:10:00Z").await;
+    let mut desk = lin(&server).await;
+    let claim = take(&mut desk).await;
+    soon("a reply", desk.send_text(&claim.claim, "Good morning")).await;
+    soon("end", desk.end(&claim.claim)).await;
+    for report in ["queues", "channels", "stays"] {
+        let minutes = |more| number(&get(&server.base(), &format!("reports/{report}?{ALWAYS}{more}"))["total"]["asa_s"]) / 60.0;
+        assert_eq!([minutes("").round(), minutes("&opening_hours=true").round()], [45.0 * 60.0 + 10.0, 10.0], "{report}");
+    }
+    server.drain().await.expect("drained");
+}
+
 async fn a_shift_is_reported_by_queue_channel_and_agent(centre: Centre) {
     centre.site.edit("tidegate.toml", "name = \"Wang\"", "name = '=HYPERLINK(\"王\")'");
     let node = centre.site.start();

@@ -7,7 +7,9 @@ use crate::support::node::Answer;
 use crate::support::run::tidegate;
 use crate::support::sip::until;
 use jiff::{Timestamp, ToSpan};
+use serde_json::json;
 use tidegate_channels::client::WebClient;
+use tidegate_channels::client::http::send;
 
 on_both!(each_kind_of_data_expires_after_its_own_time);
 
@@ -79,6 +81,38 @@ async fn each_kind_of_data_expires_after_its_own_time(centre: Centre) {
         centre.query("SELECT count(*) FROM item WHERE contact = 1 UNION ALL SELECT count(*) FROM segment WHERE contact = 1"),
         "0\n0"
     );
+    server.drain().await.expect("drained");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_data_of_a_task_ages_from_its_end() {
+    let (centre, days) = (Centre::new(None), |days: i64| (Timestamp::now() + (24 * days).hours()).to_string());
+    centre.site.edit("tidegate.toml", "id = 1", "id = 1\nretention = { messages_days = 30 }");
+    let post = async |base: String, path: &str, body: serde_json::Value| {
+        let bearer = format!("Bearer {}", Site::ADMIN);
+        let headers = [("authorization", bearer.as_str()), ("content-type", "application/json"), ("idempotency-key", path)];
+        let (status, answer) =
+            soon(path, send(&base, "POST", &format!("/v1/tenants/1/{path}"), &headers, body.to_string().into())).await;
+        assert!(status < 300, "{answer}");
+    };
+    let server = centre.start_at(&days(0)).await;
+    let task =
+        json!({ "account": 1, "reference": "renewal-7", "attributes": { "plan": "gold" }, "start_in_ms": 45 * 86_400_000_u64 });
+    post(server.base(), "contacts", task).await;
+    server.drain().await.expect("drained");
+
+    let server = centre.start_at(&days(46)).await;
+    let open = get(&server.base(), "contacts/1");
+    assert_eq!([&open["reference"], &open["attributes"]["plan"]], ["renewal-7", "gold"]);
+    post(server.base(), "contacts/1/cancel", json!({ "reason": "withdrawn" })).await;
+    server.drain().await.expect("drained");
+
+    let server = centre.start_at(&days(75)).await;
+    assert_eq!(get(&server.base(), "history/1")["reference"], "renewal-7");
+    assert_eq!(found(&server.base(), "reference=renewal-7"), [1]);
+    server.drain().await.expect("drained");
+    let server = centre.start_at(&days(77)).await;
+    assert_eq!(get(&server.base(), "history/1")["attributes_missing"], "removed");
     server.drain().await.expect("drained");
 }
 

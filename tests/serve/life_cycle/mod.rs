@@ -22,7 +22,7 @@ const SOURCE: &str = "s1a";
 const TARGET: &str = "s2a";
 
 /// The kinds that take no marker, each with the reason why it holds no free text.
-const WITHOUT_TEXT: [(Kind, &str); 11] = [
+const WITHOUT_TEXT: [(Kind, &str); 12] = [
     (kinds::DESK_EPOCH, "a random number"),
     (kinds::CUSTOMER_BLOCK, "an empty record under a keyed hash"),
     (kinds::RESOURCE_NUMBERS, "numbers, and the names of inboxes"),
@@ -31,6 +31,7 @@ const WITHOUT_TEXT: [(Kind, &str); 11] = [
     (kinds::DELETION_RECEIPT, "an empty record"),
     (kinds::SPENT_CODES, "hashes of codes"),
     (kinds::TOKEN_VOCABULARY, "the number of a release"),
+    (kinds::AGENT_NOTICES, "the numbers of contacts, and timestamps"),
     (kinds::DIRECTORY_ROW, "the numbers of shards, and the phase of a move"),
     (kinds::OWN_SHARD, "the number of a shard"),
     (kinds::CARD_SAMPLE, "the ids of contacts and cards, and verdicts"),

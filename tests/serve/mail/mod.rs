@@ -15,6 +15,7 @@ mod parties;
 mod replies;
 mod senders;
 mod situations;
+mod surveys;
 mod threads;
 mod tickets;
 

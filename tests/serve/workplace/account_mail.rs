@@ -191,3 +191,33 @@ fn an_administrator_takes_a_seat_with_the_same_session_and_loses_it_with_the_use
     ok(&node, ADMIN, "DELETE", "users/root", Value::Null);
     assert_eq!(ask(&node, &desk, "GET", "auth/me", Value::Null).status, 401);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_signed_out_agent_is_told_of_an_assignment() {
+    let (site, node) = start();
+    node.kill();
+    site.edit("policy.toml", "wrap_up = \"30s\"", "async = true");
+    site.edit("policy.toml", "default_queue = \"sales\"", "default_queue = \"support\"");
+    site.edit("policy.toml", "[desk]", "[desk]\nmail_absent_agents = true");
+    let node = site.start();
+    let messages = connect_mailbox(&node);
+    let face = json!({ "settings": { "face": { "display": { "en": "Harbour Tea" } } } });
+    ok(&node, ADMIN, "PUT", "~/resources/inbox/site", face);
+    let wang = json!({ "role": "agent", "tenant": 1, "seat": "3", "email": "wang@shop.example" });
+    invite_by_mail(&node, "wang", wang, "en");
+    let invitation = next(&messages).message;
+
+    let mut chen = node.desk("Chen").await;
+    let mail = letter(WEI, "a", &[], "The lid is broken.");
+    let posted = node.admin_request("POST", "/v1/mail/support", POST_TOKEN, "message/rfc822", &mail);
+    assert_eq!(posted.status, 204);
+    let claim = crate::serve::talk::take(&mut chen).await;
+    let to_wang = json!({ "act": "transfer", "claim": u64::from_str_radix(&claim.claim, 16).expect("an id").to_string(), "to": { "seat": "3" } });
+    crate::serve::access::done(&node, ADMIN, "POST", "seats/2/commands", to_wang).await;
+    let raw = eventually("a notice", || messages.try_recv().ok());
+    let notice = Message::parse(raw.as_bytes()).expect("a message");
+    assert_eq!(notice.to[0].address, "wang@shop.example");
+    assert!(notice.text.contains("Conversations that wait for you: 1") && notice.text.contains(BASE), "{}", notice.text);
+    assert!(!raw.contains("lid") && !raw.contains(WEI), "{raw}");
+    assert!([invitation.subject, notice.subject].iter().all(|subject| !subject.contains("Tidegate")));
+}

@@ -124,6 +124,7 @@ fn init_overwrites_nothing_and_speaks_chinese() {
     assert_eq!(tidegate(["config", "check", &text(&made["config"])]).ends(0, &[]).err, "", "no warnings");
     for name in ["tidegate.toml", "policy.toml"] {
         let [zh, en] = dirs.each_ref().map(|dir| fs::read_to_string(dir.path().join(name)).expect("read"));
+        let zh = zh.replace("mail_language = \"zh\"", "mail_language = \"en\"");
         assert!(zh.lines().map(|line| line.split('#').next()).eq(en.lines().map(|line| line.split('#').next())), "{name}");
     }
 }

@@ -37,6 +37,9 @@ pub(super) struct Assignment {
     direction: &'static str,
     /// Whether the customer has had no reply since they asked or last wrote.
     answer_owed: bool,
+    /// Whether the next step is an agent's: an answer is owed, or nobody has acted since a transfer or the end of a snooze.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    needs_agent: bool,
     /// Since when the answer is owed; known only once the contact has had an assignee.
     unanswered_since_ms: Option<u64>,
     /// When its snooze or its reservation ends, or when it starts.
@@ -52,6 +55,7 @@ impl From<&ContactStatus> for Assignment {
             assignee: status.assignee().map(|seat| seat.0.to_string()),
             direction: status.direction().slug(),
             answer_owed: status.is_answer_owed(),
+            needs_agent: status.needs_agent(),
             unanswered_since_ms: status.unanswered_since().map(|at| at.0),
             until_ms: status.until().map(|at| at.0),
             can_snooze: status.can_snooze(),

@@ -31,3 +31,8 @@ pub fn carry_out_deletions(api: &Api, remove_from_server: RemoveFromServer, jobs
         changes.remove_data(api.people(), remove).await;
     }));
 }
+
+/// Starts the job that tells signed-out agents of new work by e-mail.
+pub fn notify_absent_agents(api: &Api, jobs: &JobRunner) {
+    jobs.start(Job::new("absent-agents", api.clone(), super::workplace::absent_agents::run));
+}

@@ -39,6 +39,7 @@ mod paging;
 mod peak_plans;
 mod policy;
 mod references;
+mod reply_limits;
 mod request;
 mod roster;
 mod seats;

@@ -5,6 +5,8 @@
 //! warn_after = "100s"             # a customer's unanswered message is pressing after this
 //! breach_after = "180s"           # and overdue after this
 //! auto_accept = ["phone"]         # channels whose offers the desk accepts by itself
+//! mail_absent_agents = true       # tell signed-out agents of new work by e-mail
+//! mail_language = "zh"            # or "en"
 //! pause = [{ code = "lunch", en = "Lunch", zh = "午餐" }]
 //! decline = [{ code = "busy", en = "Busy" }]
 //! wrap_up = [{ code = "solved", en = "Solved", zh = "已解决" }]
@@ -16,27 +18,43 @@
 //!   wrap_up = [{ code = "sold", en = "Sold" }]
 //!   answer_within = "20s"         # its service level's target, as the wall shows it: 80 of 100 served within 20 s
 //!   answer_percent = 80
+//!   mail_answer_within = "4h"     # replaces answer_within for e-mail
 //! ```
 //! Every field is optional; lists that are absent have defaults. It is versioned with the file, by its hash, and no decision
 //! reads it: neither the compiled policy nor an entry holds any of it.
 
 use super::text::{Declared, Faults};
-use alloc::collections::BTreeSet;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use serde::Deserialize;
-use tidegate_model::Millis;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::policy::{Code, DESK_CODES_MAX, Desk, DeskQueue, Target};
+use tidegate_model::{Millis, QueueName};
 use toml::Spanned;
 
 /// Longest shown text, in bytes.
 pub const SHOWN_BYTES_MAX: usize = 128;
 
+/// The settings of the table that concern e-mail. The released [`Desk`] cannot hold them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct DeskMail {
+    /// The acceptable wait of an e-mail, in the queues that have one.
+    pub targets: BTreeMap<QueueName, Millis>,
+    /// Whether signed-out agents are told of new work.
+    pub notifies_absent_agents: bool,
+    /// The language of those messages, if it is not English.
+    pub is_chinese: bool,
+}
+
 #[derive(Deserialize, Default)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawDesk {
+    #[serde(default)]
+    mail_absent_agents: bool,
+    #[serde(default)]
+    mail_language: Option<Spanned<String>>,
     #[serde(default)]
     warn_after: Option<Spanned<String>>,
     #[serde(default)]
@@ -78,6 +96,20 @@ struct RawQueue {
     answer_within: Option<Spanned<String>>,
     #[serde(default)]
     answer_percent: Option<Spanned<i64>>,
+    #[serde(default)]
+    mail_answer_within: Option<Spanned<String>>,
+}
+
+pub(super) fn build_mail(raw: &RawDesk, faults: &mut Faults<'_>) -> DeskMail {
+    let target = |queue: &RawQueue| {
+        let within = threshold("desk.queue.mail_answer_within", queue.mail_answer_within.as_ref(), faults)?;
+        Some((QueueName::of(queue.name.get_ref()), within))
+    };
+    DeskMail {
+        targets: raw.queue.iter().filter_map(target).collect(),
+        notifies_absent_agents: raw.mail_absent_agents,
+        is_chinese: faults.one_of("desk.mail_language", raw.mail_language.as_ref(), &[("en", false), ("zh", true)], false),
+    }
 }
 
 pub(super) fn build(raw: RawDesk, queues: &[String], faults: &mut Faults<'_>) -> Desk {
@@ -124,18 +156,18 @@ pub(super) fn build(raw: RawDesk, queues: &[String], faults: &mut Faults<'_>) ->
     }
 }
 
+fn threshold(field: &str, written: Option<&Spanned<String>>, faults: &mut Faults<'_>) -> Option<Millis> {
+    let within = faults.optional(field, written)?;
+    if within == Millis(0) {
+        let remedy = "write a longer duration, such as 20s".into();
+        faults.add(written?.span().start, field, "the service level threshold cannot be 0 s".into(), remedy);
+    }
+    Some(within)
+}
+
 fn target(queue: &RawQueue, faults: &mut Faults<'_>) -> Target {
     let default = Target::default();
-    let within = faults.span("desk.queue.answer_within", queue.answer_within.as_ref(), default.within);
-    if let Some(raw) = queue.answer_within.as_ref().filter(|_| within == Millis(0)) {
-        let at = raw.span().start;
-        faults.add(
-            at,
-            "desk.queue.answer_within",
-            "the service level threshold cannot be 0 s".into(),
-            "write a longer duration, such as 20s".into(),
-        );
-    }
+    let within = threshold("desk.queue.answer_within", queue.answer_within.as_ref(), faults).unwrap_or(default.within);
     let percent = queue.answer_percent.as_ref().map_or(Ok(default.percent), |raw| match u8::try_from(*raw.get_ref()) {
         Ok(percent @ 1..=100) => Ok(percent),
         _ => Err(raw),

@@ -6,7 +6,7 @@
 mod asynchronous;
 pub(crate) mod capacity;
 pub(crate) mod check;
-mod desk;
+pub(crate) mod desk;
 mod duration;
 mod nearest;
 mod options;

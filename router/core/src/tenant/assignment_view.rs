@@ -56,6 +56,7 @@ pub struct ContactStatus {
     assignee: Option<SeatId>,
     until: Option<Timestamp>,
     is_answer_owed: bool,
+    needs_agent: bool,
     unanswered_since: Option<Timestamp>,
     last_event_at: Timestamp,
     can_snooze: bool,
@@ -111,6 +112,11 @@ impl ContactStatus {
     /// Whether the customer has had no reply since they asked or last wrote. Always true before version 10 of the deciding code.
     pub const fn is_answer_owed(&self) -> bool {
         self.is_answer_owed
+    }
+
+    /// Whether the next step is an agent's: an answer is owed, or nobody has acted since a transfer or the end of a snooze.
+    pub const fn needs_agent(&self) -> bool {
+        self.needs_agent
     }
 
     /// Since when the answer is owed; known for a first message, and for a contact that has had an assignee.
@@ -235,6 +241,7 @@ impl Tenant {
             assignee,
             until,
             is_answer_owed: !c.dialogue.is_answered,
+            needs_agent: !c.dialogue.waits_for_customer(),
             unanswered_since: match of {
                 _ if c.dialogue.is_answered => None,
                 Some(of) => Some(of.unanswered_since),

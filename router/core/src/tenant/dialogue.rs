@@ -41,6 +41,9 @@ pub(crate) struct Dialogue {
     /// Whether it was created with a platform's data, from version 11 on. A snapshot has this in a section of its own.
     #[serde(skip)]
     pub(super) is_task: bool,
+    /// Whether it is a task whose conversation no customer reads. A snapshot has this in a section of its own too.
+    #[serde(skip)]
+    pub(super) lacks_recipient: bool,
 }
 
 /// How a contact begins.
@@ -62,7 +65,8 @@ impl Dialogue {
                 .into_iter()
                 .fold(u64::from(self.needs_agent) << 3 | self.direction as u64, |bits, flag| bits << 1 | u64::from(flag));
             chain.word(self.contact.0);
-            chain.word(u64::from(self.last_reply) << 32 | u64::from(self.replies) << 16 | u64::from(self.is_task) << 15 | flags);
+            let flags = u64::from(self.is_task) << 15 | u64::from(self.lacks_recipient) << 14 | flags;
+            chain.word(u64::from(self.last_reply) << 32 | u64::from(self.replies) << 16 | flags);
         }
     }
 
@@ -299,9 +303,9 @@ impl Tenant {
         Ok(())
     }
 
-    pub(super) fn restore_tasks(&mut self, slots: Vec<u32>) -> Result<(), Malformed> {
+    pub(super) fn restore_flag(&mut self, slots: Vec<u32>, flag: fn(&mut Dialogue) -> &mut bool) -> Result<(), Malformed> {
         for slot in slots {
-            self.conversations.get_mut(slot).ok_or(Malformed)?.dialogue.is_task = true;
+            *flag(&mut self.conversations.get_mut(slot).ok_or(Malformed)?.dialogue) = true;
         }
         Ok(())
     }

@@ -6,6 +6,7 @@ use super::follow_up::Opening;
 use super::inbound::Asked;
 use super::state::Conversation;
 use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
 use tidegate_model::mail::Origin;
 use tidegate_model::output::{Chain, Item, Refusal, Wake};
 use tidegate_model::provider::Undelivered;
@@ -27,6 +28,11 @@ impl Mailboxes {
     pub(super) fn fold(&self, chain: &mut Chain) {
         self.0.iter().for_each(|(account, minutes)| chain.word(u64::from(account.0) << 16 | u64::from(*minutes)));
     }
+}
+
+/// The mailboxes that have had an e-mail. A chat's account is none, though it gets the bounces of mailed replies.
+pub fn mail_accounts(tenant: &Tenant) -> Vec<AccountId> {
+    tenant.mailboxes.0.keys().copied().filter(|account| !tenant.can_be_asked(*account)).collect()
 }
 
 /// The contact that an e-mail begins.

@@ -38,7 +38,7 @@ mod identity;
 mod inbound;
 mod lanes;
 mod liveness;
-mod mail;
+pub(crate) mod mail;
 mod matching;
 mod names;
 mod order;

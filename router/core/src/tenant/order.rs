@@ -141,7 +141,8 @@ impl Tenant {
     pub fn orders(&self) -> Vec<OrderView> {
         let view = |(slot, order): (&u32, &Order)| {
             let c = self.conversations.get(*slot)?;
-            let seat = if c.owner == Owner::Seat { c.seat } else { SeatId::NONE };
+            let keeper = || self.contact_status(c.id).and_then(|status| status.assignee()).unwrap_or(SeatId::NONE);
+            let seat = if c.owner == Owner::Seat { c.seat } else { keeper() };
             let Order { contact, from, kind, due, stage, .. } = *order;
             Some(OrderView { conversation: c.id, contact, from, kind, due, stage, queue: c.queue_name, seat })
         };
@@ -321,6 +322,10 @@ impl Tenant {
 
     /// A waiting order goes before whatever is not overdue.
     fn hurry(&mut self, slot: u32) {
+        // A reply is no end: the customer was promised this deadline.
+        if self.version >= since::TICKET_REPLIES {
+            self.wake_if_pending(slot, tidegate_model::output::Wake::Snooze);
+        }
         // It has waited for an assignee who is signed out.
         let is_aside = self.conversations.get(slot).is_some_and(|c| c.owner == Owner::Aside);
         if is_aside && self.version >= since::TICKET_REPLIES && self.may_come_back(slot) {

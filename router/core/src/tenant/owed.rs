@@ -7,9 +7,10 @@ use super::inbound::idle_close_after;
 use super::state::{Conversation, Owner};
 use crate::policy::AutoClose;
 use crate::policy::plan::Plan;
-use tidegate_model::Timestamp;
 use tidegate_model::internal::since;
-use tidegate_model::output::Item;
+use tidegate_model::output::{Item, RequeueReason};
+use tidegate_model::record::Exit;
+use tidegate_model::{ContactId, SeatId, Timestamp};
 
 impl Tenant {
     /// Whether the conversation's open contact is owed work. Tasks and calls never are.
@@ -24,9 +25,18 @@ impl Tenant {
         is_snoozed || self.is_called_back(slot) || c.dialogue.expects_agent()
     }
 
+    /// Whether the contact is written, and its queue closes nothing by itself.
+    pub(super) fn is_ended_only_by_agent(&self, slot: u32) -> bool {
+        let (Some(plan), Some(c)) = (&self.plan, self.conversations.get(slot)) else { return false };
+        let queue = plan.queues.get(usize::from(c.queue)).filter(|_| !c.dialogue.is_task && !self.is_call(slot));
+        queue.is_some_and(|queue| queue.workflow().auto_close == AutoClose::Never)
+    }
+
     /// The customer has ended the chat.
     pub(super) fn end_chat(&mut self, slot: u32) {
-        if !self.is_owed(slot) {
+        // The last reply may have been a promise, which only its author knows.
+        let is_kept = self.is_ended_only_by_agent(slot) && self.assignee(slot).is_some();
+        if !is_kept && !self.is_owed(slot) {
             return self.customer_leaves(slot);
         }
         self.item(slot, Item::CustomerEndedChat);
@@ -34,6 +44,17 @@ impl Tenant {
             self.tell_assignee(slot, seat);
         }
         self.rearm(slot);
+    }
+
+    /// An agent's program has given up waiting for the customer, who may have written meanwhile.
+    pub(super) fn time_out(&mut self, engagement: u32) -> ContactId {
+        match self.engagements.get(engagement).filter(|e| self.is_owed(e.conversation)).map(|e| e.contact) {
+            Some(contact) => {
+                self.give_back(engagement, SeatId::NONE, RequeueReason::Idle);
+                contact
+            }
+            None => self.end(engagement, Exit::TimedOut),
+        }
     }
 
     /// Nobody has been able to write to the customer for a long time. A person now gets the contact all the same, to close it.

@@ -167,6 +167,9 @@ impl Tenant {
                 if self.replies_as_ticket(conversation) && !(is_plain && self.ticket_recipient(conversation).is_some()) {
                     return Err(Refusal::NoRecipient);
                 }
+                if self.conversations.get(conversation).is_some_and(|c| c.dialogue.lacks_recipient) {
+                    return Err(Refusal::NoRecipient);
+                }
                 if self.effects.room() == 0 {
                     return Err(Refusal::Limit(LimitKind::Effects));
                 }
@@ -355,7 +358,7 @@ impl Tenant {
                 }
                 contact = self.end(engagement, Exit::Refused(reason));
             }
-            Act::TimeOut { engagement } => contact = self.end(engagement, Exit::TimedOut),
+            Act::TimeOut { engagement } => contact = self.time_out(engagement),
             Act::LeavesAt(at) => self.leaves_at(slot, at),
             Act::Chosen(face, choice) => contact = self.take_choice(face, &choice),
             Act::CallbackMissed { engagement } => contact = self.callback_missed(engagement),

@@ -51,6 +51,7 @@ const CAMPAIGNS: u8 = 20;
 const RECENTLY_CLOSED: u8 = 21;
 const TASKS: u8 = 22;
 const TICKET_REPLIES: u8 = 23;
+const WITHOUT_RECIPIENT: u8 = 24;
 
 /// Why bytes are no snapshot of a tenant.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
@@ -116,6 +117,8 @@ impl Tenant {
         let tasks: Vec<u32> = dialogues.iter().filter(|(_, dialogue)| dialogue.is_task).map(|(slot, _)| *slot).collect();
         sections.value_if(!tasks.is_empty(), TASKS, &tasks);
         sections.value_if(!self.ticket_replies.is_empty(), TICKET_REPLIES, &self.ticket_replies);
+        let unread: Vec<u32> = dialogues.iter().filter(|(_, dialogue)| dialogue.lacks_recipient).map(|(slot, _)| *slot).collect();
+        sections.value_if(!unread.is_empty(), WITHOUT_RECIPIENT, &unread);
         sections.end();
     }
 
@@ -155,8 +158,9 @@ impl Tenant {
         t.videos = sections.value_or_default(VIDEOS)?;
         t.campaigns = sections.value_or_default(CAMPAIGNS)?;
         t.recently_closed = sections.value_or_default(RECENTLY_CLOSED)?;
-        t.restore_tasks(sections.value_or_default(TASKS)?)?;
+        t.restore_flag(sections.value_or_default(TASKS)?, |dialogue| &mut dialogue.is_task)?;
         t.ticket_replies = sections.value_or_default(TICKET_REPLIES)?;
+        t.restore_flag(sections.value_or_default(WITHOUT_RECIPIENT)?, |dialogue| &mut dialogue.lacks_recipient)?;
         sections.end().map_err(|_| unreadable("cut short, or an unknown section"))?;
         if records.0.is_empty() { Ok(t) } else { Err(unreadable("records")) }
     }

@@ -24,6 +24,7 @@ pub(super) enum Change {
         preferred: Vec<(SeatId, u8)>,
         starts_at: Option<Timestamp>,
         timeout: Option<Millis>,
+        lacks_recipient: bool,
     },
     Update {
         contact: ContactId,
@@ -71,6 +72,7 @@ impl Tenant {
                         preferred: preferred.iter().collect(),
                         starts_at,
                         timeout: task.timeout,
+                        lacks_recipient: task.lacks_recipient,
                     }),
                 }
             }
@@ -155,8 +157,11 @@ impl Tenant {
 
     pub(super) fn commit_task(&mut self, slot: u32, change: Change) {
         match change {
-            Change::Create { with, asked, data, preferred, starts_at, timeout } => {
+            Change::Create { with, asked, data, preferred, starts_at, timeout, lacks_recipient } => {
                 self.open_contact(slot, Start::Inbound);
+                if let Some(c) = self.conversations.get_mut(slot) {
+                    c.dialogue.lacks_recipient = lacks_recipient;
+                }
                 self.schedule.timeouts.extend(timeout.map(|timeout| (slot, timeout)));
                 if !preferred.is_empty() {
                     self.routing.preferred.insert(slot, preferred);

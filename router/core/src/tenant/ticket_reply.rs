@@ -33,7 +33,7 @@ impl Tenant {
     pub(super) fn ticket_recipient(&self, ticket: u32) -> Option<u32> {
         let slot = self.conversation_slot(self.ticket_origin(ticket)?)?;
         let c = self.conversations.get(slot)?;
-        (self.account(c.account).is_some() && !c.dialogue.began_as_call).then_some(slot)
+        (self.account(c.account).is_some() && !c.dialogue.began_as_call && !c.dialogue.lacks_recipient).then_some(slot)
     }
 
     /// Delivers a ticket's reply.

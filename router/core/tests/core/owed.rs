@@ -4,8 +4,9 @@ use crate::help_desk::{DAY, HOUR, MINUTE, POLICY, file, refusal};
 use crate::scenario::{Floor, PLAIN, PUSH, WEB};
 use tidegate_core::payload;
 use tidegate_core::policy::WholePolicy;
+use tidegate_core::tenant::AccessChange;
 use tidegate_core::tenant::ContactState::{Active, Pending, Reserved, Snoozed, Waiting};
-use tidegate_model::input::{Admin, ContactRequest, InboundAct, Input, SeatAct, TransferTo};
+use tidegate_model::input::{Admin, ContactRequest, FirstOwner, InboundAct, Input, SeatAct, TransferTo};
 use tidegate_model::mail::{Mail, Origin};
 use tidegate_model::output::{Item, Presence, Refusal, SeatNotice};
 use tidegate_model::policy::{AccountProfile, Delivery};
@@ -39,6 +40,47 @@ fn an_unanswered_message_outlasts_its_visitor() {
     floor.reply(1, claim);
     end_chat(&mut floor);
     assert_eq!(floor.ended(), [Exit::CustomerLeft], "nothing is owed after the answer");
+}
+
+#[test]
+fn a_task_without_a_recipient_takes_notes_but_no_reply() {
+    let mut floor = Floor::help_desk(POLICY, 1);
+    let create = TaskAction::Create { with: FirstOwner::Queue, request: ContactRequest::default(), preferred: Default::default() };
+    let mut task = Task::new(create, 0).with_data(0, b"{}");
+    task.lacks_recipient = true;
+    floor.customer(WEB, 1, InboundAct::Task(task));
+    let claim = floor.accept(1);
+    assert_eq!(refusal(floor.seat(1, SeatAct::Send { claim, body: b"Hello?" })), Some(Refusal::NoRecipient));
+    assert_eq!(refusal(floor.seat(1, SeatAct::Whisper { claim, body: b"Called them" })), None);
+}
+
+#[test]
+fn without_automatic_closing_a_reply_outlasts_its_visitor_and_its_author() {
+    let mut floor = Floor::help_desk(&format!("{POLICY}auto_close_after = 'never'"), 1);
+    floor.write(1);
+    let claim = floor.accept(1);
+    floor.reply(1, claim);
+    end_chat(&mut floor);
+    assert_eq!(floor.state(1), (Active, 1));
+    floor.seat(1, SeatAct::SignOut);
+    assert_eq!(floor.state(1), (Pending, 1));
+    floor.change_access(1, AccessChange::Disable);
+    floor.change_access(1, AccessChange::Remove);
+    assert_eq!(floor.state(1), (Waiting, 0));
+    assert!(floor.tenant.contact_status(FIRST).is_some_and(|status| status.needs_agent()));
+}
+
+#[test]
+fn a_time_out_ends_only_an_answered_contact() {
+    let mut floor = Floor::help_desk(POLICY, 1);
+    floor.write(1);
+    let claim = floor.accept(1);
+    assert_eq!(refusal(floor.seat(1, SeatAct::TimeOut { claim })), None);
+    assert_eq!(floor.ended(), []);
+    let claim = floor.accept(1);
+    floor.reply(1, claim);
+    floor.seat(1, SeatAct::TimeOut { claim });
+    assert_eq!(floor.ended(), [Exit::TimedOut]);
 }
 
 #[test]

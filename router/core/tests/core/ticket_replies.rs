@@ -58,7 +58,7 @@ fn a_reply_reaches_the_customer_and_their_answer_wakes_the_ticket() {
     floor.reply(2, claim);
     assert_eq!([items_in(&floor, 1), items_in(&floor, ticket)], [[REPLY], [REPLY]]);
     floor.seat(2, SeatAct::Snooze { claim, until: None });
-    floor.pass(30 * DAY);
+    floor.pass(3 * DAY);
     assert_eq!(floor.state(ticket), (Pending, 2), "silence ends no ticket");
     floor.restart();
     assert_eq!(floor.write(1), ContactId::NONE);
@@ -178,4 +178,16 @@ fn a_golden_snapshot_knows_which_ticket_has_the_last_word() {
     assert_eq!(floor.tenant.whole_policy().map(WholePolicy::required_version), Some(11));
     floor.write(1);
     assert_eq!(items_in(&floor, ticket), [Item::FromCustomer]);
+}
+
+#[test]
+fn an_answered_ticket_stays_its_agents_and_returns_before_its_deadline() {
+    let (mut floor, ticket, claim) = chat_ticket();
+    floor.reply(2, claim);
+    floor.seat(2, SeatAct::Snooze { claim, until: None });
+    floor.pass(3 * DAY);
+    assert_eq!((floor.state(ticket), floor.tenant.orders()[0].seat), ((Pending, 2), SeatId(2)));
+    floor.pass(DAY + HOUR);
+    assert_ne!(floor.state(ticket).0, Pending);
+    assert!(floor.tenant.contact_status(ConversationId(ticket)).is_some_and(|status| status.needs_agent()));
 }

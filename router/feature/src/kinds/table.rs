@@ -68,6 +68,8 @@ kinds! {
     TOKEN_VOCABULARY = 52, AllShards, Document, [], NoCustomerData, Forever, AsBackedUp, Export::None;
     /// The notes that mention an agent, by number. Those older than 30 days are hidden, and go at the next write.
     MENTIONS = 60, Tenant, Document, [Conversation, User], KeptAsIds, Bounded, AsBackedUp, Export::None;
+    /// What a signed-out agent has been told by e-mail.
+    AGENT_NOTICES = 61, Tenant, Document, [User], NoCustomerData, Bounded, AsBackedUp, Export::None;
     /// A tenant's row in the directory of shards, which has an exchange of its own.
     DIRECTORY_ROW = 70, Shard, Document, [], NoCustomerData, Forever, AsBackedUp, Export::None;
     /// The shard whose data a directory holds.

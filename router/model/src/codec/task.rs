@@ -16,6 +16,7 @@ const UPDATE: u8 = 8;
 const STARTS_AT: u8 = 16;
 const TIMEOUT: u8 = 17;
 const EXPECTED_N: u8 = 18;
+const LACKS_RECIPIENT: u8 = 19;
 
 impl Writer<'_> {
     pub(super) fn task(&mut self, task: &Task<'_>) {
@@ -33,6 +34,7 @@ impl Writer<'_> {
             self.out.push(EXPECTED_N);
             self.u32(n);
         }
+        self.out.extend(task.lacks_recipient.then_some(LACKS_RECIPIENT));
         match task.action {
             TaskAction::Create { with, request, preferred } => {
                 self.out.push(if with == FirstOwner::Bot { CREATE_WITH_BOT } else { CREATE });
@@ -66,7 +68,9 @@ impl<'a> Reader<'a> {
         let (fingerprint, reference) = (self.u32()?, self.u32()?);
         let starts_at = self.tagged(STARTS_AT, Self::u64)?.map(Timestamp);
         let timeout = self.tagged(TIMEOUT, Self::u64)?.map(Millis);
-        let (expected_n, offset) = (self.tagged(EXPECTED_N, Self::u32)?, self.at);
+        let expected_n = self.tagged(EXPECTED_N, Self::u32)?;
+        let lacks_recipient = self.tagged(LACKS_RECIPIENT, |_| Ok(()))?.is_some();
+        let offset = self.at;
         let action = match self.u8()? {
             number @ (CREATE | CREATE_WITH_BOT) => {
                 let with = if number == CREATE { FirstOwner::Queue } else { FirstOwner::Bot };
@@ -89,7 +93,7 @@ impl<'a> Reader<'a> {
             }
             _ => return Err(CodecError::Field { offset }),
         };
-        Ok(Task { action, fingerprint, reference, body: self.rest(), starts_at, timeout, expected_n })
+        Ok(Task { action, fingerprint, reference, body: self.rest(), starts_at, timeout, expected_n, lacks_recipient })
     }
 
     fn tagged<T>(&mut self, tag: u8, read: fn(&mut Self) -> Result<T, CodecError>) -> Result<Option<T>, CodecError> {

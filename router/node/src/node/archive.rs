@@ -6,7 +6,8 @@ use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 use tidegate_model::file::{FileFacts, FileHash};
-use tidegate_model::ids::{ConversationId, TenantId};
+use tidegate_model::ids::{ConversationId, SeatId, TenantId};
+use tidegate_model::name::QueueName;
 use tidegate_model::output::Item;
 use tidegate_model::port::{ERASED, Ingress, PortError, TranscriptItem};
 use tidegate_model::time::{Millis, Timestamp};
@@ -15,8 +16,24 @@ use tidegate_store::blobs::Reference;
 /// When to ask again while the history cannot be read.
 const AGAIN: Millis = Millis(1_000);
 
+/// An agent, who may look up the contacts that they handled and those of their team's queues.
+pub struct Reader {
+    /// Their seat.
+    pub seat: SeatId,
+    /// How many agents were removed from it before them.
+    pub removals: u32,
+    /// Their queues with `team_access`.
+    pub team_queues: Vec<QueueName>,
+}
+
+/// What the history lets agents look up.
+pub trait ReadRights {
+    /// Whether an agent may read a conversation's past: any of its contacts, or the one that was open `at`. Blocking.
+    fn may_read(&self, tenant: TenantId, reader: &Reader, conversation: ConversationId, at: Option<Timestamp>) -> io::Result<bool>;
+}
+
 /// What a node reads of its history. The methods that return a result block.
-pub trait Archive: Send + Sync + 'static {
+pub trait Archive: ReadRights + Send + Sync + 'static {
     /// Decrypted items after number `after`, counted since the conversation's numbers last began at 1.
     fn items(&self, tenant: TenantId, conversation: ConversationId, after: u32, max: usize) -> io::Result<Vec<TranscriptItem>>;
 
@@ -89,6 +106,28 @@ impl NodeHandle {
         }
     }
 
+    pub(super) async fn may_look_up(
+        &self,
+        tenant: TenantId,
+        seat: SeatId,
+        conversation: ConversationId,
+        at: Option<Timestamp>,
+    ) -> Result<bool, PortError> {
+        let Some(archive) = self.archive().cloned() else { return Ok(false) };
+        let reader = self.query(tenant, move |machine| Reader {
+            seat,
+            removals: machine.seat_access(seat).removals,
+            team_queues: machine.team_queues_of(seat),
+        });
+        let reader = reader.await?;
+        let permit = Arc::clone(&self.inner.reads).acquire_owned().await.map_err(|_| PortError::Closed)?;
+        let read = self.inner.runtime.spawn_blocking(move || {
+            let _permit = permit;
+            archive.may_read(tenant, &reader, conversation, at)
+        });
+        read.await.map_err(|_| PortError::Closed)?.map_err(|_| PortError::Busy { retry_after: AGAIN })
+    }
+
     /// What the log gave, with what it lacks taken from the history.
     pub(super) async fn completed(
         &self,
@@ -134,8 +173,16 @@ impl NodeHandle {
             items.truncate(page.max);
         }
         for item in items.iter_mut().filter(|item| item.item.has_body()) {
-            if item.at < archive.expired_before(page.tenant, &item.item) {
-                item.body = Arc::from(ERASED);
+            if item.at >= archive.expired_before(page.tenant, &item.item) {
+                continue;
+            }
+            item.body = Arc::from(ERASED);
+            // It ages from its contact's end, which the history knows.
+            if matches!(item.item, Item::TaskData { .. }) {
+                let kept = self.archived(Page { after: item.n - 1, max: 1, ..page }).await?.pop();
+                if let Some(kept) = kept.filter(|kept| (kept.n, kept.at) == (item.n, item.at)) {
+                    item.body = kept.body;
+                }
             }
         }
         Ok(items)

@@ -5,6 +5,7 @@
 //! short question a desk, and one longer a policy. Read again when the hash has changed, by one desk for all of its tenant.
 
 use super::NodeHandle;
+use crate::statistics::MailTargets;
 use std::collections::HashMap;
 use std::sync::Arc;
 use tidegate_core::{Tenant, policy};
@@ -26,6 +27,8 @@ pub struct Shared {
     pub(super) desk: Arc<Desk>,
     /// The rules on attributes; `None` without the text.
     pub routes: Option<Vec<policy::Route>>,
+    /// The settings that concern e-mail.
+    pub mail: tidegate_core::internal::DeskMail,
     queues: Arc<[CatalogueQueue]>,
     orders: Arc<[String]>,
 }
@@ -71,9 +74,14 @@ impl NodeHandle {
     /// Counts contacts and wrap-ups from now on, against the targets of the policies that are active.
     pub(super) fn count_contacts(&self) {
         let node = self.downgrade();
-        let desk_of = move |tenant| -> BoxFuture<Option<Arc<Desk>>> {
+        let desk_of = move |tenant| -> BoxFuture<Option<(Arc<Desk>, MailTargets)>> {
             let node = node.clone();
-            Box::pin(async move { node.upgrade()?.desk(tenant).await })
+            Box::pin(async move {
+                let node = node.upgrade()?;
+                let shared = node.read_catalogue(tenant, node.ask(tenant, Tenant::policy_hash).await?).await?;
+                let accounts = node.ask(tenant, tidegate_core::internal::mail_accounts).await?;
+                Some((shared.desk, MailTargets { within: shared.mail.targets, accounts }))
+            })
         };
         let node = self.downgrade();
         let log_time = move || node.upgrade().map_or(Timestamp(0), |node| node.cell().log_time());
@@ -104,11 +112,13 @@ impl NodeHandle {
             None => None,
         };
         let routes = text.as_deref().map(policy::routes);
+        let mail = text.as_deref().map(tidegate_core::internal::desk_mail).unwrap_or_default();
         let whole = text.and_then(|text| tidegate_core::internal::parse_with_desk("policy", &text).ok());
         Some(Shared {
             hash,
             read_at: Instant::now(),
             routes,
+            mail,
             desk: Arc::new(whole.map_or_else(Desk::default, |(_, desk)| desk)),
             queues,
             orders,

@@ -169,6 +169,8 @@ by_tenant!(SeatPort {
     status(seat: SeatId) -> BoxFuture<Result<SeatStatus, PortError>>;
     is_assignee(seat: SeatId, conversation: ConversationId) -> BoxFuture<Result<bool, PortError>>;
     has_team_access(seat: SeatId, conversation: ConversationId) -> BoxFuture<Result<bool, PortError>>;
+    may_read_past(seat: SeatId, conversation: ConversationId, at: Option<tidegate_model::Timestamp>)
+        -> BoxFuture<Result<bool, PortError>>;
     list_versions(seat: SeatId) -> BoxFuture<Result<(u64, u64), PortError>>;
     clock() -> BoxFuture<Result<(tidegate_model::Timestamp, i64), PortError>>;
     context(conversation: ConversationId) -> BoxFuture<Option<OfferContext>>;

@@ -10,7 +10,7 @@
 //! environment: `src/` reads those. Every await here runs on the runtime that is given to [`Node::start`].
 
 mod accounts;
-mod archive;
+pub(crate) mod archive;
 pub(crate) mod blocking;
 mod bootstrap;
 pub(crate) mod builder;

@@ -239,6 +239,17 @@ impl SeatPort for NodeHandle {
         Box::pin(self.query(tenant, move |machine| machine.has_team_access(seat, conversation)))
     }
 
+    fn may_read_past(
+        &self,
+        tenant: TenantId,
+        seat: SeatId,
+        conversation: ConversationId,
+        at: Option<tidegate_model::Timestamp>,
+    ) -> BoxFuture<Result<bool, PortError>> {
+        let node = self.clone();
+        Box::pin(async move { node.may_look_up(tenant, seat, conversation, at).await })
+    }
+
     fn list_versions(&self, tenant: TenantId, seat: SeatId) -> BoxFuture<Result<(u64, u64), PortError>> {
         let beside = self.inner.beside_lists.get().map_or(0, |version| version(tenant, seat));
         Box::pin(self.query(tenant, move |machine| {

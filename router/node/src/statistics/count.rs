@@ -77,14 +77,14 @@ impl QueueTally {
         sum
     }
 
-    fn take(&mut self, record: &ContactRecord) {
+    fn take(&mut self, record: &ContactRecord, within: Millis) {
         let minute = record.ended_at.0 / BUCKET.0;
         let bucket = &mut self.level[(minute % BUCKETS as u64) as usize];
         if bucket.0 < minute {
             *bucket = (minute, LevelCounts::default());
         }
         if bucket.0 == minute {
-            bucket.1.take(record.exit, record.waited(), self.target.within);
+            bucket.1.take(record.exit, record.waited(), within);
         }
     }
 }
@@ -100,11 +100,20 @@ pub struct Findings {
     pub last: Timestamp,
 }
 
+/// The acceptable waits of e-mail, and the accounts that they apply to.
+#[derive(Debug, Default)]
+pub(crate) struct MailTargets {
+    pub(crate) within: std::collections::BTreeMap<QueueName, Millis>,
+    pub(crate) accounts: Vec<tidegate_model::AccountId>,
+}
+
 /// What is counted of one tenant.
 #[derive(Debug, Default)]
 pub struct Tally {
     desk: Arc<Desk>,
     targets: HashMap<QueueName, Target>,
+    pub(super) mail: MailTargets,
+    seen_accounts: std::collections::HashSet<tidegate_model::AccountId>,
     queues: HashMap<QueueName, QueueTally>,
     codes: HashMap<ReasonName, u64>,
     since: Option<Timestamp>,
@@ -153,6 +162,11 @@ impl Tally {
         self.desk = desk;
     }
 
+    /// Whether an account is new, and its kind decides which target applies.
+    pub(super) fn note_account(&mut self, account: tidegate_model::AccountId) -> bool {
+        !self.mail.within.is_empty() && self.seen_accounts.insert(account)
+    }
+
     /// A contact left. An outbound one counts for no queue.
     pub(crate) fn left(&mut self, record: &ContactRecord) {
         self.since.get_or_insert(record.ended_at);
@@ -193,8 +207,9 @@ impl Tally {
         {
             self.classes.entry(record.class).or_default().take(waited, record.ended_at);
         }
+        let for_mail = self.mail.within.get(&name).copied().filter(|_| self.mail.accounts.contains(&record.account));
         let queue = self.queues.entry(name).or_insert_with(|| QueueTally::new(target));
-        queue.take(record);
+        queue.take(record, for_mail.unwrap_or(target.within));
         queue
     }
 

@@ -15,6 +15,7 @@ mod fair;
 #[doc(hidden)]
 pub mod recent;
 
+pub(crate) use count::MailTargets;
 pub use count::{AGENTS_MAX, CLASSES_MAX, CODES_MAX, QUEUES_MAX, WINDOW};
 #[doc(hidden)]
 pub use count::{Evenness, REFUSALS, Tally};
@@ -41,7 +42,7 @@ use tokio::sync::mpsc;
 pub const BATCHES_MAX: usize = 1_024;
 
 /// Reads the `[desk]` table of a tenant's active policy.
-pub(crate) type DeskOf = Box<dyn Fn(TenantId) -> BoxFuture<Option<Arc<Desk>>> + Send + Sync>;
+pub(crate) type DeskOf = Box<dyn Fn(TenantId) -> BoxFuture<Option<(Arc<Desk>, MailTargets)>> + Send + Sync>;
 /// Log time now: what agents do is timed when the keeper hears of it.
 pub(crate) type LogTime = Box<dyn Fn() -> Timestamp + Send + Sync>;
 
@@ -206,7 +207,14 @@ async fn keep(inner: Weak<Inner>, mut receiver: mpsc::Receiver<Batch>, tenants: 
             }
             let Some(tally) = inner.upgrade().map(|inner| inner.tally(tenant)) else { return };
             match event {
-                Event::Left(record) => tally.lock().left(&record),
+                Event::Left(record) => {
+                    // It may be a mailbox that is newer than the policy.
+                    let is_new = tally.lock().note_account(record.account);
+                    if is_new {
+                        aim(&inner, tenant, &desk_of).await;
+                    }
+                    tally.lock().left(&record);
+                }
                 Event::WrappedUp(code) => tally.lock().wrapped_up(code),
                 Event::Flagged(rule, gravity, at) => tally.lock().flagged(rule, gravity, at),
                 Event::Seat(seat, turn) => tally.lock().turned(seat, turn, log_time()),
@@ -220,10 +228,13 @@ async fn keep(inner: Weak<Inner>, mut receiver: mpsc::Receiver<Batch>, tenants: 
 
 /// Reads the targets of a tenant; what cannot be read leaves them as they are.
 async fn aim(inner: &Weak<Inner>, tenant: TenantId, desk_of: &DeskOf) {
-    if let Some(desk) = desk_of(tenant).await
+    if let Some((desk, mail)) = desk_of(tenant).await
         && let Some(inner) = inner.upgrade()
     {
-        inner.tally(tenant).lock().aim(desk);
+        let tally = inner.tally(tenant);
+        let mut tally = tally.lock();
+        tally.aim(desk);
+        tally.mail = mail;
     }
 }
 

@@ -6,8 +6,9 @@ use tidegate_answers::internal::form::{Context, Ending, Event, State, Step};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::call::CallEvent;
 use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
+use tidegate_model::internal::since;
 use tidegate_model::output::Item;
-use tidegate_model::port::TranscriptItem;
+use tidegate_model::port::{Ingress, TranscriptItem};
 use tidegate_model::record::{ContactRecord, Exit};
 use tidegate_model::task::{PreferredAgents, Task, TaskAction};
 use tidegate_model::{ClassName, ConversationId, EventId, QueueName};
@@ -112,7 +113,8 @@ async fn follow_up(ear: &Ear, record: &ContactRecord, request: ContactRequest, e
         attributes.extend(caller.map(|caller| ("call".to_owned(), json!(caller))));
         let body = TaskData::body(Some(&reference), &attributes);
         let create = TaskAction::Create { with: FirstOwner::Queue, request, preferred: PreferredAgents::default() };
-        let task = Task::new(create, 0).with_data(TaskData::hash(&reference), body.as_bytes());
+        let mut task = Task::new(create, 0).with_data(TaskData::hash(&reference), body.as_bytes());
+        task.lacks_recipient = ear.node.logic_version(ear.tenant).await.is_ok_and(|version| version >= since::OWED_WORK);
         ear.submit(input(record, conversation, 2, InboundAct::Task(task))).await;
     }
     if !items.iter().any(|item| matches!(item.item, Item::Annotated { kind: Annotation::Form })) {

@@ -63,6 +63,7 @@ struct Ear {
     rules: Option<Arc<str>>,
     senders: Arc<dyn Senders>,
     forms: Arc<LiveForms>,
+    api: tidegate_router::http::Api,
 }
 
 /// The jobs that listen to all tenants of a cell, where the node keeps events; `reviews` are the rules of those that have any. When a
@@ -78,6 +79,7 @@ pub(crate) fn jobs(node: &NodeHandle, reviews: watch::Receiver<Reviews>, context
         rules: None,
         senders: Arc::clone(&context.senders),
         forms: Arc::clone(&context.forms),
+        api: context.api.clone(),
     };
     let job = Job::fallible("live-review", (template, reviews.clone()), |(template, mut reviews)| async move {
         let ear = |tenant, rules| Ear { tenant, rules, ..template.clone() };
@@ -182,7 +184,7 @@ impl Ear {
                     Fact::MessageFromCustomer { conversation, n } => self.said(conversation, n, event.at).await,
                     // Not for entries that are read again: nothing records that a survey was sent.
                     Fact::ContactEnded(record) if event.no.seq.0 > newest => {
-                        surveys::ask(&self.node, &self.senders, self.tenant, record);
+                        surveys::ask(&self, record);
                     }
                     _ => {}
                 }

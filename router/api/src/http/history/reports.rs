@@ -17,7 +17,7 @@ use crate::http::shape;
 use axum::extract::Path;
 use axum::response::Response;
 use columns::{mean_s, ratio, rounded};
-use request::{Request, envelope, parameters, with_acceptable_wait, with_formats, with_intervals};
+use request::{Request, envelope, parameters, with_acceptable_wait, with_formats, with_intervals, with_opening_hours};
 use serde_json::{Map, Value, json};
 use tidegate_history::internal::connect_rate;
 use tidegate_history::{Metrics, STATES, Subject};
@@ -198,7 +198,7 @@ fn schema(subject: Subject) -> RefOr<Schema> {
 pub(super) fn operations() -> Vec<Op> {
     let declare = |op: Op, subject, need| {
         let op = with_acceptable_wait(with_intervals(op), "The acceptable wait. The default is each queue's current target.");
-        with_formats(op.needs(need), schema(subject))
+        with_formats(with_opening_hours(op).needs(need), schema(subject))
     };
     let queues = get("/v1/tenants/{tenant}/reports/queues", |path, asked| report(path, asked, Subject::Queues));
     let channels = get("/v1/tenants/{tenant}/reports/channels", |path, asked| report(path, asked, Subject::Channels));
@@ -218,7 +218,7 @@ pub(super) fn operations() -> Vec<Op> {
 }
 
 async fn report(Path(tenant): Path<String>, asked: Asked, subject: Subject) -> Result<Response, Problem> {
-    let request = Request::read(&asked, &tenant, &parameters(&["interval", "within_s"]), subject).await?;
+    let request = Request::read(&asked, &tenant, &parameters(&["interval", "within_s", "opening_hours"]), subject).await?;
     let tenant = request.tenant;
     let answer = move |history: &tidegate_history::History| {
         let (report, context) = (history.report(tenant, &request.wanted, request.now)?, &request.context);

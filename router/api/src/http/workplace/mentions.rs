@@ -153,6 +153,11 @@ async fn notes_of(api: &Api, tenant: TenantId, seat: SeatId) -> Result<Stored, P
     Ok(current(stored, removals, api.node(tenant).cell().log_time()))
 }
 
+/// The times of an agent's unread mentions.
+pub(super) async fn unread(api: &Api, tenant: TenantId, seat: SeatId) -> Result<impl Iterator<Item = u64> + use<>, Problem> {
+    Ok(notes_of(api, tenant, seat).await?.notes.into_iter().filter(|note| !note.is_read).map(|note| note.at_ms))
+}
+
 fn current(stored: Option<Stored>, removals: u32, now: Timestamp) -> Stored {
     let mut notes = stored.filter(|stored| stored.removals == removals).unwrap_or_default().notes;
     notes.retain(|note| note.at_ms >= now.before(KEPT_FOR).0);

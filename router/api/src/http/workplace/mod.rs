@@ -3,6 +3,7 @@
 //!
 //! A server gives the API a [`Workplace`]; without one the routes that need it answer 404. This file has what they share.
 
+pub(super) mod absent_agents;
 pub(crate) mod ai_replay;
 pub(super) mod capacity;
 pub(crate) mod declared;

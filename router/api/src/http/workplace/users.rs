@@ -110,6 +110,10 @@ impl Api {
     pub(crate) fn attach_mailer(&self, mailer: Arc<dyn Mailer>) {
         self.people().attach_mailer(mailer);
     }
+
+    pub(crate) fn base_url(&self, tenant: TenantId) -> Option<String> {
+        self.people().base_url(tenant)
+    }
 }
 
 /// The parameters of a path.

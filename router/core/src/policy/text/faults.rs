@@ -130,7 +130,7 @@ impl<'a> Faults<'a> {
         })
     }
 
-    pub(super) fn optional(&mut self, field: &str, value: Option<&Spanned<String>>) -> Option<Millis> {
+    pub(in crate::policy) fn optional(&mut self, field: &str, value: Option<&Spanned<String>>) -> Option<Millis> {
         value.map(|v| self.span(field, Some(v), Millis(1)))
     }
 
@@ -158,7 +158,13 @@ impl<'a> Faults<'a> {
         })
     }
 
-    pub(super) fn one_of<T: Copy>(&mut self, field: &str, value: Option<&Spanned<String>>, choices: &[(&str, T)], default: T) -> T {
+    pub(in crate::policy) fn one_of<T: Copy>(
+        &mut self,
+        field: &str,
+        value: Option<&Spanned<String>>,
+        choices: &[(&str, T)],
+        default: T,
+    ) -> T {
         let Some(value) = value else { return default };
         if let Some((_, choice)) = choices.iter().find(|(name, _)| name == value.get_ref()) {
             return *choice;

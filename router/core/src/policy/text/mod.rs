@@ -162,6 +162,7 @@ pub fn parse_with_desk(file: &str, text: &str) -> Result<(WholePolicy, Desk), Fi
         }
     };
     route::build(&raw, &mut faults);
+    desk::build_mail(&raw.desk, &mut faults);
     let mut raw = raw;
     let queue_names: Vec<String> = raw.queue.iter().map(|queue| queue.name.get_ref().clone()).collect();
     let desk = desk::build(core::mem::take(&mut raw.desk), &queue_names, &mut faults);
@@ -179,6 +180,11 @@ pub fn parse_with_desk(file: &str, text: &str) -> Result<(WholePolicy, Desk), Fi
     }
     faults.found.sort_by_key(|e| (e.line, e.column));
     Err(FileFaults(faults.found))
+}
+
+/// The e-mail settings of a policy file that [`parse_with_desk`] accepts.
+pub fn desk_mail(text: &str) -> desk::DeskMail {
+    toml::from_str(text).map(|raw: RawPolicy| desk::build_mail(&raw.desk, &mut Faults::new("", text))).unwrap_or_default()
 }
 
 /// Serde's message lists the fields that it expected; name the nearest one.

@@ -5,6 +5,7 @@ use super::request::{Request, Row, envelope, parameters, with_acceptable_wait, w
 use crate::http::conversations::id_text;
 use crate::http::history::with_filters;
 use crate::http::op::{Declare, Op, get};
+use crate::http::reply_limits::ReplyLimits;
 use crate::http::request::Asked;
 use crate::http::shape;
 use crate::http::summaries::{self, Summary};
@@ -16,7 +17,7 @@ use std::sync::Arc;
 use tidegate_history::internal::{OpeningHours, Story, Tags, contact_stories, open_stories};
 use tidegate_history::{History, Subject};
 use tidegate_http::Problem;
-use tidegate_model::{ConversationId, Millis, QueueName, Timestamp};
+use tidegate_model::{ConversationId, Timestamp};
 use tidegate_store::auth::Permission;
 use utoipa::openapi::{RefOr, Schema};
 
@@ -142,7 +143,10 @@ pub(super) fn operations() -> [Op; 2] {
         .query("agent", shape::pattern(shape::decimal(u64::MAX)), "Only contacts that this seat's agent had last.")
         .query("names", shape::switch(), "Name the customers of the first 200 rows, if the token may read transcripts.")
         .problems(&["unknown-parameter", "bad-parameter", "history-unavailable", "busy", "closed"]);
-    let overdue = with_acceptable_wait(overdue, "The default is each queue's `overdue_after`, or else the desk's `breach_after`.");
+    let overdue = with_acceptable_wait(
+        overdue,
+        "The default is the queue's `mail_answer_within` or `overdue_after`, or else the desk's `breach_after`.",
+    );
     let hours = Arc::new(OpeningHours::default());
     [
         with_formats(with_filters(export), schema(&export_columns(&hours, true))),
@@ -166,17 +170,13 @@ async fn overdue(Path(tenant): Path<String>, asked: Asked) -> Result<Response, P
     let known = ["zone", "queue", "channel", "agent", "within_s", "format", "names"];
     let request = Request::read(&asked, &tenant, &known, Subject::Queues).await?;
     let (tenant, now, hours) = (request.tenant, request.now, Arc::new(request.hours(&asked).await?));
-    let limits = asked.api.node(tenant).query(tenant, |machine| {
-        let queues = machine.base_policy().into_iter().flat_map(|policy| &policy.queues);
-        queues.filter_map(|queue| Some((QueueName::of(&queue.name), queue.overdue_after?))).collect::<HashMap<QueueName, Millis>>()
-    });
-    let limits = limits.await.map_err(|error| Problem::of_port(&error))?;
+    let limits = ReplyLimits::read(&asked.api, tenant).await?;
     let with_names = asked.query(&known)?.switch("names")? && asked.api.shows_attributes(&asked.headers);
     let find = move |history: &History| {
         let mut late = Vec::new();
         open_stories(history, tenant, &request.wanted, |story| {
             let queue = story.contact.queue;
-            let limit = request.within.or_else(|| limits.get(&queue).copied()).unwrap_or(request.context.desk.breach);
+            let limit = request.within.unwrap_or_else(|| limits.of(queue, story.contact.account));
             if owed(&story, now).is_some_and(|period| hours.measure(queue, [&period])[1] >= limit) {
                 late.push(story);
             }

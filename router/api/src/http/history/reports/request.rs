@@ -10,7 +10,7 @@ use axum::Json;
 use axum::response::{IntoResponse, Response};
 use jiff::tz::TimeZone;
 use serde_json::{Map, Value};
-use tidegate_history::internal::OpeningHours;
+use tidegate_history::internal::{OpeningHours, set_mail_targets, set_opening_hours};
 use tidegate_history::{Interval, ReportQuery, Subject, boundaries};
 use tidegate_http::Problem;
 use tidegate_model::{Millis, QueueName, TenantId, Timestamp};
@@ -54,6 +54,11 @@ pub(super) fn with_acceptable_wait(op: Op, description: &'static str) -> Op {
     op.query("within_s", shape::integer(0, WITHIN_S_MAX), description)
 }
 
+/// Declares `opening_hours`.
+pub(super) fn with_opening_hours(op: Op) -> Op {
+    op.query("opening_hours", shape::switch(), "Count a wait only while its queue is open, by the active policy.")
+}
+
 /// Declares `format`, and the response in each. Only JSON is paged.
 pub(super) fn with_formats(op: Op, json: RefOr<Schema>) -> Op {
     op.lists("rows")
@@ -93,10 +98,20 @@ impl Request {
         match within {
             Some(within) => wanted.within = within,
             None => {
-                wanted.targets = context.desk.queues.iter().map(|queue| (QueueName::of(&queue.name), queue.target.within)).collect()
+                wanted.targets =
+                    context.desk.queues.iter().map(|queue| (QueueName::of(&queue.name), queue.target.within)).collect();
+                let extras = api.node(tenant).policy_extras(tenant).await;
+                let targets = extras.map(|extras| extras.mail.targets.clone()).unwrap_or_default();
+                let mailboxes = context.labels.channels.iter().filter(|(_, kind)| *kind == "email").map(|(id, _)| *id);
+                set_mail_targets(&mut wanted, targets, mailboxes.collect());
             }
         }
-        Ok(Self { tenant, wanted, context, now, within, zone, format })
+        let mut request = Self { tenant, wanted, context, now, within, zone, format };
+        if query.switch("opening_hours")? {
+            let hours = request.hours(asked).await?;
+            set_opening_hours(&mut request.wanted, hours);
+        }
+        Ok(request)
     }
 
     /// The opening hours of the active policy.

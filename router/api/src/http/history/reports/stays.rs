@@ -1,7 +1,7 @@
 //! The report of stays: each entry into a queue counts for that queue.
 
 use super::columns::{Columns, mean_s, ratio};
-use super::request::{Request, parameters, with_acceptable_wait, with_formats, with_intervals};
+use super::request::{Request, parameters, with_acceptable_wait, with_formats, with_intervals, with_opening_hours};
 use crate::http::op::{Declare, Op, get};
 use crate::http::request::Asked;
 use axum::extract::Path;
@@ -44,11 +44,11 @@ fn columns() -> Columns<StayMetrics> {
 pub(super) fn operation() -> Op {
     let op = get("/v1/tenants/{tenant}/reports/stays", report).named("history", "reportStays", "Report each stay in a queue");
     let op = with_acceptable_wait(with_intervals(op), "The acceptable wait. The default is each queue's current target.");
-    with_formats(op.needs(Permission::ReadFigures), columns().report_schema("queue"))
+    with_formats(with_opening_hours(op).needs(Permission::ReadFigures), columns().report_schema("queue"))
 }
 
 async fn report(Path(tenant): Path<String>, asked: Asked) -> Result<Response, Problem> {
-    let request = Request::read(&asked, &tenant, &parameters(&["interval", "within_s"]), Subject::Queues).await?;
+    let request = Request::read(&asked, &tenant, &parameters(&["interval", "within_s", "opening_hours"]), Subject::Queues).await?;
     let tenant = request.tenant;
     let answer = move |history: &History| {
         let (rows, total) = stay_report(history, tenant, &request.wanted)?;
