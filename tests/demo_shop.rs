@@ -138,6 +138,11 @@ async fn the_shop_has_a_past_a_surge_and_a_seat_for_the_viewer() {
     shop.visitor(Some("orders")).await;
 
     shop.ai_answers("Do you ship abroad?", "European Union").await;
+    shop.ai_answers("Where is my order?", "order number").await;
+    for (path, key) in [("campaigns", "campaigns"), ("workforce/data", "files"), ("orders", "orders")] {
+        shop.get_once(path, |found| !list(found, key).is_empty()).await;
+    }
+    assert_eq!(shop.ask("GET", "resources/document/candles", "")["source"], "api");
     let seat = shop.ask("POST", "seats/1/token", "{}");
     let mut desk = DeskClient::sign_in(&format!("http://{}", shop.address), seat["token"].as_str().unwrap()).await.unwrap();
     desk.ready().await.unwrap();

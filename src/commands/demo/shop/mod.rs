@@ -3,6 +3,7 @@
 //! It is an ordinary node with a generated configuration (`team`) and a generated past (`past`). Scripted customers and agents
 //! (`play`) go on from there (`live`). The viewer is signed in as the team lead, and can be a customer on the shop's page (`site`).
 
+mod examples;
 mod live;
 mod past;
 mod play;
@@ -58,12 +59,15 @@ fn language(asked: Lang) -> Lang {
     if is_chinese && !is_given("--lang") && variable("TIDEGATE_LANG").is_none() { Lang::Zh } else { asked }
 }
 
+fn local_zone() -> Option<jiff::tz::TimeZone> {
+    let zone = std::env::var("TZ").ok().or_else(|| Some(std::fs::read_link("/etc/localtime").ok()?.to_str()?.to_owned()))?;
+    jiff::tz::TimeZone::get(zone.rsplit("zoneinfo/").next()?).ok()
+}
+
 /// The present, in this machine's time zone, so that the shop's ordinary days are busy in the viewer's daytime.
 fn present() -> Traffic {
     let now = jiff::Timestamp::now();
-    let zone = std::env::var("TZ").ok().or_else(|| Some(std::fs::read_link("/etc/localtime").ok()?.to_str()?.to_owned()));
-    let zone = zone.and_then(|zone| jiff::tz::TimeZone::get(zone.rsplit("zoneinfo/").next()?).ok());
-    let offset_s = zone.map_or(0, |zone| zone.to_offset(now).seconds());
+    let offset_s = local_zone().map_or(0, |zone| zone.to_offset(now).seconds());
     Traffic { start: Timestamp(now.as_millisecond().unsigned_abs()), offset_ms: i64::from(offset_s) * 1_000 }
 }
 
@@ -81,7 +85,7 @@ async fn open(dir: &Path, seed: u64, lang: Lang) -> anyhow::Result<()> {
     let (site, wechat) = (format!("http://{}", listener.local_addr()?), Platform::start()?);
     let phone = Phone::start().await.context("the simulated phones did not start")?;
     let (admin, mail_token) = (random_token()?, random_token()?);
-    let around = team::Surroundings { wechat: &wechat.address, phone: &phone, mail_token: &mail_token };
+    let around = team::Surroundings { site: &site, wechat: &wechat.address, phone: &phone, mail_token: &mail_token };
     let file = team::configure(dir, &around, lang).context("the shop's configuration cannot be written")?;
     let checked = config::read_with(&file, &config::Environment::new())?;
 
@@ -113,6 +117,8 @@ async fn open(dir: &Path, seed: u64, lang: Lang) -> anyhow::Result<()> {
         let token = sign_in(&base, &admin, &password).await?;
         welcome(&base, &site, &token, &password, dir, lang);
         add_members(&base, &admin, lang).await?;
+        let zone = local_zone();
+        examples::add(&base, &admin, zone.as_ref().and_then(|zone| zone.iana_name()).unwrap_or("UTC"), lang).await?;
         std::future::pending::<anyhow::Result<()>>().await
     };
     let result = tokio::select! {

@@ -123,6 +123,8 @@ pub(super) struct Play {
     invitations: HashSet<ClaimId>,
     duties: HashMap<SeatId, Duty>,
     wechat_customers: u64,
+    /// Tickets that agents have yet to open during the sale.
+    tickets_left: u8,
 }
 
 impl Play {
@@ -141,6 +143,7 @@ impl Play {
             invitations: HashSet::new(),
             duties: HashMap::new(),
             wechat_customers: 0,
+            tickets_left: 3,
         };
         play.act(0, AI, SeatAct::SignIn);
         play.act(0, AI, SeatAct::Ready);
@@ -548,6 +551,16 @@ impl Play {
         if talk.line < talk.story.lines.len() {
             talk.turn = self.plan(12, 48, conversation, Event::Turn);
         } else {
+            let is_recent = self.traffic.start.since(self.now).0 < 60 * MINUTE_MS;
+            if is_recent && self.tickets_left > 0 && talk.story.code == "refund" && talk.channel == Channel::Web {
+                self.tickets_left -= 1;
+                let note = self.fill(stories::TICKET_NOTE, talk);
+                self.act(
+                    1_000,
+                    seat,
+                    SeatAct::Order { claim, kind: ReasonName::of("refund"), urgent: false, note: note.as_bytes() },
+                );
+            }
             self.act(3_000, seat, SeatAct::End { claim });
         }
     }

@@ -1,4 +1,4 @@
-//! The shop's web site: one page with the chat widget, on an origin of its own as a real shop's would be.
+//! The shop's web site: one page with the chat widget, on an origin of its own as a real shop's would be, and a tool's back end.
 
 use super::stories::{PRODUCTS, SHOP};
 use crate::say::Lang;
@@ -8,6 +8,9 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
+/// Where the AI agent looks up an order. Each is two days away.
+pub(super) const ORDER_PATH: &str = "/order-status";
+const ORDER_STATUS: &str = r#"{"days": 2}"#;
 const HEAD_BYTES_MAX: u64 = 64 << 10;
 const CONNECTIONS_MAX: usize = 64;
 const CONNECTION_TIME_MAX: Duration = Duration::from_secs(10);
@@ -32,15 +35,14 @@ pub(super) fn page(node: &str, lang: Lang) -> String {
         .replace("{node}", node)
 }
 
-/// Answers every request with the page, until it is dropped.
+/// Answers every request but the tool's with the page, until it is dropped.
 pub(super) async fn serve(listener: TcpListener, page: String) {
-    let head = "HTTP/1.1 200 OK\r\ncontent-type: text/html; charset=utf-8\r\ncache-control: no-store\r\nconnection: close";
-    let response: Arc<str> = format!("{head}\r\ncontent-length: {}\r\n\r\n{page}", page.len()).into();
+    let page: Arc<str> = page.into();
     let mut connections = JoinSet::new();
     loop {
         tokio::select! {
             Ok((stream, _)) = listener.accept(), if connections.len() < CONNECTIONS_MAX => {
-                connections.spawn(tokio::time::timeout(CONNECTION_TIME_MAX, answer(stream, Arc::clone(&response))));
+                connections.spawn(tokio::time::timeout(CONNECTION_TIME_MAX, answer(stream, Arc::clone(&page))));
             }
             Some(_) = connections.join_next() => {}
             else => tokio::time::sleep(Duration::from_secs(1)).await,
@@ -48,8 +50,14 @@ pub(super) async fn serve(listener: TcpListener, page: String) {
     }
 }
 
-async fn answer(mut stream: TcpStream, response: Arc<str>) -> std::io::Result<()> {
+async fn answer(mut stream: TcpStream, page: Arc<str>) -> std::io::Result<()> {
     let mut lines = BufReader::new((&mut stream).take(HEAD_BYTES_MAX)).lines();
+    let is_tool = lines.next_line().await?.is_some_and(|line| line.split(' ').nth(1) == Some(ORDER_PATH));
     while lines.next_line().await?.is_some_and(|line| !line.is_empty()) {}
-    stream.write_all(response.as_bytes()).await
+    let (media_type, body) = if is_tool { ("application/json", ORDER_STATUS) } else { ("text/html; charset=utf-8", &*page) };
+    let head = format!("HTTP/1.1 200 OK\r\ncontent-type: {media_type}\r\ncache-control: no-store\r\nconnection: close");
+    stream.write_all(format!("{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len()).as_bytes()).await?;
+    // Closing with a request's body unread would reset the connection.
+    stream.shutdown().await?;
+    tokio::io::copy(&mut stream, &mut tokio::io::sink()).await.map(drop)
 }

@@ -28,6 +28,7 @@ pub(super) struct Story {
 pub(super) const SHOP: Text = Text("Mist & Bloom", "雾与花");
 pub(super) const GREETING: Text = Text("Hello {name}, this is {agent}. ", "{name}您好，我是客服{agent}。");
 pub(super) const SOLVED: Text = Text("That solved it, thanks!", "问题解决了，谢谢");
+pub(super) const TICKET_NOTE: Text = Text("Please check that order {order} is refunded.", "请确认订单 {order} 已退款。");
 pub(super) const PERSON: Text = Text("Can I talk to a person, please?", "请帮我转人工");
 pub(super) const ADVICE: Text =
     Text("I have read it. Go ahead, and offer free delivery.", "我看过了，可以这样处理，再给客户免运费。");

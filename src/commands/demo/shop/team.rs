@@ -1,5 +1,6 @@
 //! The shop's agents, their shifts, and the configuration that describes the shop to a node.
 
+use super::site::ORDER_PATH;
 use super::stories::{SHOP, Text};
 use crate::say::Lang;
 use crate::standin::{AES_KEY, APP_ID, SECRET, TOKEN};
@@ -95,6 +96,7 @@ impl Agent {
 
 /// What the configuration names outside the node. All of it is on this machine.
 pub(super) struct Surroundings<'a> {
+    pub site: &'a str,
     pub wechat: &'a str,
     pub phone: &'a Phone,
     pub mail_token: &'a str,
@@ -102,10 +104,16 @@ pub(super) struct Surroundings<'a> {
 
 /// Writes the configuration and the files that it names, and returns its path.
 pub(super) fn configure(dir: &Path, around: &Surroundings<'_>, lang: Lang) -> anyhow::Result<PathBuf> {
-    let Surroundings { wechat, phone, mail_token } = around;
+    let Surroundings { site, wechat, phone, mail_token } = around;
     let [web, chat, mail, voice] = [Channel::Web, Channel::WeChat, Channel::Email, Channel::Voice].map(|channel| channel as u32);
     let (shop, language) = (SHOP.of(lang), lang.say("en", "zh"));
     let (ai, assistant) = (AI.0, lang.say("Bloom Assistant", "小花助手"));
+    let order_questions = lang.say(
+        r#"["Where is my order?", "What is the status of my order?", "Has my order left yet?"]"#,
+        r#"["我的订单在哪里", "帮我查一下订单", "订单状态"]"#,
+    );
+    let order_answer = lang.say("Let me look up your order.", "我来为您查询订单。");
+    let tool_key = data_encoding::BASE64.encode(tidegate_server::system::random_token()?.as_bytes());
     let mut text = format!(
         r#"listen = "127.0.0.1:0"
 data_dir = "data"
@@ -148,6 +156,22 @@ queues = {{ refund = "returns" }}
 slots = 50
 mode = "alone"
 
+[[tenant.tool]]
+name = "order_status"
+title = {{ en = "Order status", zh = "订单状态" }}
+url = "{site}{ORDER_PATH}"
+signing_key_file = "tools.key"
+public = true
+argument = [{{ name = "order", type = "code", question = {{ en = "What is your order number?", zh = "请问订单号是多少？" }} }}]
+fields = ["days"]
+reply = {{ en = "Order {{order}} is on its way, and should arrive in {{days}} days.", zh = "订单 {{order}} 已发出，预计 {{days}} 天后送达。" }}
+
+[[tenant.faq_entry]]
+id = "order-status"
+questions = {order_questions}
+answer = "{order_answer}"
+tool = "order_status"
+
 [[tenant.voice]]
 name = "hotline"
 account = {voice}
@@ -162,7 +186,7 @@ trunk = [{{ addresses = ["127.0.0.1"] }}]
     for seat in AGENTS.iter().filter(|agent| agent.skill == "phone").map(|agent| agent.seat.0).chain([LEAD.0]) {
         writeln!(text, "\n[[tenant.voice.phone]]\nseat = {seat}\naddress = \"{}\"", phone.uri(&seat.to_string()))?;
     }
-    let lead = (LEAD, LEAD_NAME, "orders = 9, returns = 9, email = 9, phone = 9".to_owned());
+    let lead = (LEAD, LEAD_NAME, "orders = 9, returns = 9, email = 9, phone = 9, tickets = 9".to_owned());
     let agents = AGENTS.iter().map(|agent| (agent.seat, agent.name, format!("{} = {}", agent.skill, 5 + agent.seat.0 % 4)));
     for (seat, name, skills) in [lead].into_iter().chain(agents) {
         writeln!(text, "\n[[tenant.agent]]\nseat = {}\nname = \"{}\"\nskills = {{ {skills} }}\nunits = 2", seat.0, name.of(lang))?;
@@ -183,6 +207,7 @@ trunk = [{{ addresses = ["127.0.0.1"] }}]
         ("wechat.secret", SECRET),
         ("wechat.keys", format!("{TOKEN} {AES_KEY}").as_str()),
         ("mail.token", *mail_token),
+        ("tools.key", tool_key.as_str()),
     ] {
         let mut file = std::fs::File::options().write(true).create_new(true).mode(0o600).open(dir.join(name))?;
         std::io::Write::write_all(&mut file, content.as_bytes())?;
