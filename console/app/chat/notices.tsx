@@ -26,6 +26,9 @@ function ByEmail(): VNode | null {
 }
 
 const isAway = (): boolean => !!closed.value || isStaffed.value === false;
+const hasLeftMessage = (): boolean => stage.value === "waiting" && lastOf(items.value, "began", "customer")?.kind === "customer";
+/** Who will be answered later has no use for a place in the queue. */
+const isAnsweredLater = (): boolean => !!closed.value || (isAway() && hasLeftMessage());
 
 function Away(): VNode | null {
   const hours = closed.value;
@@ -35,7 +38,7 @@ function Away(): VNode | null {
       {hours ? <Clock size={18} aria-hidden /> : <Moon size={18} aria-hidden />}
       <div class="chat-card-text">
         {hours && <strong>{hours.opens_at ? t("closed-until", { time: openingTime(hours.opens_at) }) : t("closed")}</strong>}
-        <span>{t(!hours ? "nobody" : hours.takes_messages ? "closed-leave-message" : "closed-come-back")}</span>
+        <span>{t(hours && !hours.takes_messages ? "closed-come-back" : `${hours ? "closed" : "nobody"}-${hasLeftMessage() ? "have" : "leave"}-message`)}</span>
         <ByEmail />
       </div>
     </section>
@@ -50,7 +53,7 @@ function Waiting(): VNode {
       <Hourglass size={18} aria-hidden />
       <div class="chat-card-text">
         <strong>{place ? t("waiting-position", { position: place.position, waiting: place.waiting }) : t("waiting")}</strong>
-        <span>{!closed.value && t(...waitMessage(place?.wait_ms))} {t("wait-kept")}</span>
+        <span>{t(...waitMessage(place?.wait_ms))} {t("wait-kept")}</span>
         {!hasAskedForLater && <Button small id="later" onClick={() => send("call_back")}>{t("answer-later")}</Button>}
         {hasAskedForLater && !isAway() && <ByEmail />}
       </div>
@@ -64,7 +67,7 @@ export function Notices(): VNode {
       <div class="chat-link link" data-state={linkState.value} role="status">{t(`state-${linkState.value}`)}</div>
       <CallBar />
       <Away />
-      {stage.value === "waiting" && !isPutOff.value && <Waiting />}
+      {stage.value === "waiting" && !isPutOff.value && !isAnsweredLater() && <Waiting />}
     </>
   );
 }

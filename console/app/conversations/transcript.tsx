@@ -51,7 +51,7 @@ function useAuthors(items: Row[]): (seat: string, atMs: number) => string {
   const { data } = useLoad(async () => new Map(await Promise.all(seats.map(read))), [seats.join(), arrivals]);
   const known = useRef(data);
   known.current = data ?? known.current;
-  return (seat, atMs) => agentName(holderAt(known.current?.get(seat), atMs), seat);
+  return (seat, atMs) => (known.current?.has(seat) ? agentName(holderAt(known.current.get(seat), atMs), seat) : "…");
 }
 
 interface TranscriptProps {

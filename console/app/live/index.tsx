@@ -5,7 +5,7 @@ import { useRef, useState } from "preact/hooks";
 import { inTenant, may, now, staff } from "../api/session";
 import { useLoad } from "../lib/hooks";
 import { route } from "../lib/route";
-import { withFigures } from "../reports/people";
+import { withFigures, withoutFigures } from "../reports/people";
 import { FIGURES_POLL_MS, readFigures, readLastHour } from "../reports/requests";
 import { Badge, Loading, Problem } from "../ui/feedback";
 import { Page } from "../ui/layout";
@@ -25,11 +25,11 @@ export default function Live(): VNode {
   const [shown, show] = useState<{ agent?: Agent; queue?: string }>({});
   const { data, error } = useLoad(() => readLive({ ...filter, max: ROWS }), [filter.q.trim(), filter.state, filter.offset], POLL_MS);
   const hour = useLoad(readLastHour, [], TREND_POLL_MS);
-  const figures = useLoad(() => readFigures(staff, inTenant().tenant, now()), [], FIGURES_POLL_MS).data;
+  const figures = useLoad(() => readFigures(staff, inTenant().tenant, now()), [], FIGURES_POLL_MS);
   // The last view stays while another page of agents loads, so that the search field keeps its focus.
   const last = useRef(data);
   last.current = data ?? last.current;
-  const view = last.current && { ...last.current, queues: last.current.queues.map((queue) => withFigures(queue, figures)) };
+  const view = last.current && { ...last.current, queues: last.current.queues.map((queue) => (figures.data || figures.error ? withFigures(queue, figures.data) : withoutFigures(queue))) };
   const watched = may("read_transcripts") ? route.value.parts[0] : undefined;
   function reveal(what: typeof shown): void {
     show(what);

@@ -7,6 +7,7 @@ import { useLoad } from "../lib/hooks";
 import { navigate } from "../lib/route";
 import { Chart, PALETTE, paletteColor, type Ranked, Ranking, type Series } from "../ui/chart";
 import { readDispositions } from "../ui/dispositions";
+import { Loading } from "../ui/feedback";
 import { Card } from "../ui/layout";
 import { type Catalog, labelOf, queueName } from "../ui/names";
 import { between, conversationsHref, searchForTotal } from "./links";
@@ -32,7 +33,8 @@ function RankingCard({ title, rows, text = count }: { title: string; rows: Ranke
 }
 
 function Dispositions({ report, title }: { report: Report; title: string }): VNode | null {
-  const codes = useLoad(readDispositions, []).data;
+  const { data: codes, error } = useLoad(readDispositions, []);
+  if (!codes && !error) return <Card title={title}><Loading /></Card>;
   const counts = Object.entries((report.total.dispositions ?? {}) as Record<string, number>);
   return <RankingCard title={title} rows={counts.map(([code, value]) => ({ label: labelOf(codes?.find((one) => one.code === code), code), value }))} />;
 }

@@ -29,6 +29,9 @@ export interface Figures {
   today?: Report;
 }
 
+/** A live queue before the history has been read: its service level may yet turn out to include an AI agent's answers. */
+export const withoutFigures = <Queue extends QueueRow>(queue: Queue): Queue => ({ ...queue, service_level: null });
+
 /** A live queue with today's counts. With an AI agent at work, its service level becomes that of people. */
 export function withFigures<Queue extends QueueRow>(queue: Queue, { hour, today }: Figures = {}): Queue {
   const count = (report: Report, name: string): number => numberIn(report.rows.find((row) => row.queue === queue.name), name) ?? 0;

@@ -43,16 +43,18 @@ export function PeriodReport({ subject, filter, interval, catalog, turn }: Repor
   const [{ order }, bind] = useFields({ order: "" });
   const days = daysOf(filter);
   const step = interval ?? (days > 366 ? "month" : days > 2 ? "day" : "1h");
-  const key = JSON.stringify([filter, turn]);
-  const { data: report, error } = useLoad(() => readReport(subject, { ...filter, interval }), [key, interval]);
+  const hasTimes = subject === "responses" || subject === "tags";
+  // Response times come with both measures.
+  const query = { ...filter, opening_hours: isOpenOnly && !hasTimes ? "true" : undefined };
+  const key = JSON.stringify([query, turn]);
+  const { data: report, error } = useLoad(() => readReport(subject, { ...query, interval }), [key, interval]);
   const before = useLoad(() => {
     const period = periodBefore(filter, now());
-    return period && readReport(subject, { ...filter, ...period });
+    return period && readReport(subject, { ...query, ...period });
   }, [key]);
-  const timed = useLoad(() => (subject === "agents" || subject === "tags" ? undefined : readTimeline(subject, filter, step)), [key, step]);
-  if (!report) return error ? <Problem error={error} /> : <Loading />;
+  const timed = useLoad(() => (subject === "agents" || subject === "tags" ? undefined : readTimeline(subject, query, step)), [key, step]);
+  if (!report || !catalog) return error ? <Problem error={error} /> : <Loading />;
 
-  const hasTimes = subject === "responses" || subject === "tags";
   const column = (name: string): string => (isOpenOnly ? inOpeningHours(name) : name);
   const renamed = (metrics: Metric[]): Metric[] => metrics.map((metric) => ({ ...metric, name: column(metric.name) }));
   const { headlines, columns: usual } = hasAi(report) ? metricsWithAi(subject) : SUBJECTS[subject];
@@ -63,7 +65,7 @@ export function PeriodReport({ subject, filter, interval, catalog, turn }: Repor
         <option value="">{t("order-default")}</option>
         {columns.map(({ name }) => <option value={name}>{t("order-by", { name: metricLabel(name) })}</option>)}
       </select>
-      <Export route={subject} query={{ ...filter, interval }} contacts={may("read_floor") ? filter : undefined} />
+      <Export route={subject} query={{ ...query, interval }} contacts={may("read_floor") ? filter : undefined} />
     </>
   );
   return (
@@ -72,7 +74,7 @@ export function PeriodReport({ subject, filter, interval, catalog, turn }: Repor
       <Problem error={before.error ?? timed.error} />
       <div class="row report-caption">
         <p class="hint grow">{before.data && comparedText(before.data)} {t("time-zone", { zone })}</p>
-        {hasTimes && <Field label={t("opening-hours")}><input type="checkbox" name="open" checked={isOpenOnly} onChange={() => setOpenOnly(!isOpenOnly)} /></Field>}
+        {subject !== "agents" && <Field label={t("opening-hours")}><input type="checkbox" name="open" checked={isOpenOnly} onChange={() => setOpenOnly(!isOpenOnly)} /></Field>}
       </div>
       <Headlines metrics={renamed(headlines)} report={report} before={before.data} timeline={hasTimes ? undefined : timed.data}
         hrefOf={(name) => conversationsHref(searchForTotal(subject, name, filter))} />

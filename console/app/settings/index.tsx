@@ -1,8 +1,10 @@
 // The Settings section: its navigation, and which role sees which page.
 
+import { Ellipsis } from "lucide-preact";
 import type { VNode } from "preact";
-import { useLayoutEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { may, staffGrant } from "../api/session";
+import { useLoad } from "../lib/hooks";
 import { hrefOf, route } from "../lib/route";
 import { Notice } from "../ui/feedback";
 import { Page } from "../ui/layout";
@@ -10,6 +12,7 @@ import { checklist } from "./checklist";
 import { LeaveDialog } from "./form/guard";
 import { t } from "./form/messages";
 import { GROUPS, type SettingsPage } from "./form/registry";
+import { listResources } from "./resources/api";
 import { pages as resources } from "./resources/pages";
 import { pages as routing } from "./routing/pages";
 import { pages as system } from "./system/pages";
@@ -18,8 +21,13 @@ import "./settings.css";
 
 const PAGES = GROUPS.flatMap((group) => [checklist, ...resources, ...team, ...routing, ...system].filter((page) => page.group === group));
 
-function Navigation({ pages, current }: { pages: SettingsPage[]; current: string }): VNode {
+const readKinds = async (): Promise<string[]> => (may("read_webhooks") ? (await listResources()).map(({ kind }) => kind) : []);
+
+function Navigation({ pages: all, current }: { pages: SettingsPage[]; current: string }): VNode {
   const list = useRef<HTMLElement>(null);
+  const { data: kinds = [] } = useLoad(readKinds, []);
+  const [isMoreOpen, setMoreOpen] = useState(false);
+  const pages = all.filter(({ id, usedWith }) => isMoreOpen || id === current || (usedWith?.some((kind) => kinds.includes(kind)) ?? true));
   useLayoutEffect(() => list.current?.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" }), [current]);
   return (
     <nav class="settings-nav" ref={list} aria-label={t("settings")}>
@@ -32,6 +40,7 @@ function Navigation({ pages, current }: { pages: SettingsPage[]; current: string
           ))}
         </div>
       ))}
+      {pages.length < all.length && <button type="button" id="more-settings" onClick={() => setMoreOpen(true)}><Ellipsis size={16} aria-hidden />{t("more")}</button>}
     </nav>
   );
 }

@@ -63,7 +63,7 @@ export function readAddress(): void {
 }
 
 export function enter(saved: SavedSignIn): void {
-  const [page, fragment] = destination(asked(), saved);
+  const [page, fragment] = destination(asked(), saved, step.peek().mode === "first");
   rememberAsked(null);
   const search = new URLSearchParams(location.search).has("lang") ? `?lang=${language.peek()}` : "";
   // Where storage is forbidden, only the address can carry the token.

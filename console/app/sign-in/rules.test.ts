@@ -18,7 +18,8 @@ test("the address that was asked for is kept where the person can use it", () =>
   expect(destination("console/#/reports?queue=a", { staff: "s" })).toEqual(["console", "#/reports?queue=a"]);
   expect(destination("console/#/reports", { desk: "d" })).toEqual(["desk", ""]);
   expect(destination("desk/#/inbox/7", { staff: "s", desk: "d" })).toEqual(["desk", "#/inbox/7"]);
-  expect(destination("desk/#/inbox", { staff: "s" })).toEqual(["console", "#/inbox"]);
+  expect(destination("desk/", { staff: "s" })).toEqual(["desk", ""]);
+  expect(destination(null, { staff: "s" }, true)).toEqual(["console", "#/settings/start"]);
   expect(destination("wall/", { staff: "s" })).toEqual(["wall", ""]);
 });
 

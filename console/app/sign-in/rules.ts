@@ -78,10 +78,12 @@ export function choicesOf(memberships: Membership[]): Choice[] {
 }
 
 /** The page and fragment to open after signing in: the one that was asked for, if it is ours and the person can use it. */
-export function destination(asked: string | null, has: { staff?: string; desk?: string }): [page: string, fragment: string] {
+export function destination(asked: string | null, has: { staff?: string; desk?: string }, isFirst = false): [page: string, fragment: string] {
   const [, page, fragment = ""] = /^(desk|console|wall)\/(#\/.*)?$/.exec(asked ?? "") ?? [];
   const isInbox = /^#\/inbox\b/.test(fragment);
   if (!has.staff) return ["desk", isInbox ? fragment : ""];
   if (page === "wall") return [page, ""];
-  return [page === "desk" && has.desk ? page : "console", fragment];
+  if (isFirst) return ["console", "#/settings/start"];
+  // Staff may have a seat of their own, without a desk token.
+  return [page === "desk" ? page : "console", fragment];
 }

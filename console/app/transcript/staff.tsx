@@ -111,7 +111,7 @@ function entriesOf(props: StaffItemsProps): Entry[] {
     const delivery = item.isMerged ? undefined : states.get(n);
     return {
       type: "message",
-      item,
+      item: kind === "mail" && item.file ? { ...item, file: { ...item.file, name: t("original-mail") } } : item,
       text,
       isMarkdown,
       author,

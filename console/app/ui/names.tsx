@@ -35,8 +35,13 @@ export async function readLive({ q, ...query }: { q?: string; queue?: string; st
   return view as unknown as LiveView;
 }
 
-/** The tenant's queues and channels, read once. */
-export const useCatalog = (): Catalog | undefined => useLoad(() => readLive({ max: 1 }), []).data;
+const NO_NAMES: Catalog = { queues: [], channels: [] };
+
+/** The tenant's queues and channels, read once. Undefined only while they load. */
+export function useCatalog(): Catalog | undefined {
+  const { data, error } = useLoad(() => readLive({ max: 1 }), []);
+  return data ?? (error ? NO_NAMES : undefined);
+}
 
 /** A code's name, or the code itself if it has none, as with a newer server. */
 export const term = (prefix: string, code: string): string => (terms.has(`${prefix}-${code}`) ? terms(`${prefix}-${code}`) : visibleName(code));

@@ -4,7 +4,7 @@ import { batch, signal } from "@preact/signals";
 import { ApiError, base, client, ok } from "../api/client";
 import { signedInStaffToken } from "../api/renewal";
 import { tabStore } from "../lib/storage";
-import { type Figures, withFigures } from "../reports/people";
+import { type Figures, withFigures, withoutFigures } from "../reports/people";
 import { FIGURES_POLL_MS, readFigures } from "../reports/requests";
 import { totalWaiting } from "../ui/service-level";
 import { type Trend, withSample } from "../ui/trend";
@@ -26,7 +26,8 @@ export const trend = signal<Trend<"waiting"> | undefined>(undefined);
 export const silentSeconds = signal(0);
 
 let events: EventSource | undefined;
-let figures = new Map<number | undefined, Figures>();
+/** Undefined until the history has answered or failed. */
+let figures: Map<number | undefined, Figures> | undefined;
 let figuresAt = -Infinity;
 let heardAt = 0;
 let openedAt = 0;
@@ -49,7 +50,7 @@ async function refreshFigures(token: string, shown: WallView): Promise<void> {
 
 function take(token: string, event: MessageEvent<string>): void {
   const sent: WallView = JSON.parse(event.data);
-  const next = { ...sent, queues: sent.queues.map((queue) => withFigures(queue, figures.get(queue.tenant))) };
+  const next = { ...sent, isLoading: !figures, queues: sent.queues.map((queue) => (figures ? withFigures(queue, figures.get(queue.tenant)) : withoutFigures(queue))) };
   heardAt = performance.now();
   if (heardAt - figuresAt > FIGURES_POLL_MS) void refreshFigures(token, sent);
   batch(() => {
@@ -89,7 +90,7 @@ function disconnect(): void {
 }
 
 function clear(state: "signed-out" | "refused"): void {
-  figures = new Map();
+  figures = undefined;
   batch(() => {
     view.value = null;
     trend.value = undefined;

@@ -6,6 +6,8 @@ import { type Grade, gradeOf, isLate, overallLevel, type QueueRow, shareOf, tota
 export interface WallView {
   log_time?: number;
   speed?: number;
+  /** The service levels are not known yet. */
+  isLoading?: boolean;
   /** Their tenants are missing from every figure. */
   silent_shards?: number[];
   queues: QueueRow[];
@@ -25,7 +27,7 @@ export const showsToday = ({ queues, counted_since, log_time }: WallView): boole
   !!counted_since && date(counted_since) !== date(log_time ?? Date.now()) && queues.every((queue) => queue.today);
 
 export const STATUS_GRADES = {
-  normal: "good", busy: "warn", "below-target": "warn", "far-below-target": "bad", overloaded: "bad", unstaffed: "bad", unknown: "plain",
+  normal: "good", busy: "warn", "below-target": "warn", "far-below-target": "bad", overloaded: "bad", unstaffed: "bad", unknown: "plain", loading: "plain",
 } as const satisfies Record<string, Grade>;
 export type Status = keyof typeof STATUS_GRADES;
 
@@ -35,7 +37,8 @@ const OVERLOAD_PER_AGENT = 3;
 const NORMAL_SHARE_MIN = 0.5;
 
 /** The worst that is true. One queue below its target is enough, because an average would hide it. */
-export function statusOf({ queues, agents }: Pick<WallView, "queues" | "agents">): Status {
+export function statusOf({ queues, agents, isLoading }: Pick<WallView, "queues" | "agents" | "isLoading">): Status {
+  if (isLoading) return "loading";
   const [waiting, ready, overall] = [totalWaiting(queues), agents.ready ?? 0, overallLevel(queues)];
   const working = ready + (agents.busy ?? 0) + (agents.wrap_up ?? 0);
   if (waiting > 0 && working === 0) return "unstaffed";

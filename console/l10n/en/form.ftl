@@ -39,4 +39,5 @@ copy-done = Copied.
 copy-loopback = This address works only on this computer. For one that others can use, set up HTTPS and http.public_url, then open this page at that address.
 copy-by-hand = The text is selected. Press Ctrl+C to copy it.
 fault-private-address = This server may not connect to that address, usually because it is in a private network. Ask whoever runs the server to add it to “networks” under [resources] in its configuration, and then to reload it (kill -HUP with its process ID).
+fault-queue-refuses = This queue refuses messages while it is closed. Under Queues, set “When closed” to “Keep them until opening”.
 fault-no-sip = This server does not take calls yet. Ask whoever runs it to add [resources.sip] to its configuration.

@@ -45,6 +45,7 @@ age-now = now
 age-minutes = { $n } min
 age-hours = { $n } h
 age-days = { $n } d
+needs-you = Needs you
 answered = Replied
 late = Overdue
 unsent = Not sent

@@ -72,6 +72,7 @@ overflow-hint = Takes new customers while this queue is full.
 field-overflow_wait_over = Also if the expected wait is over
 field-length_max = Most customers waiting
 times-lead = Write a number and a unit, such as 30s, 5 min or 2 hours. An empty field uses the default.
+field-mail_answer_within = Service level: e-mail answered within
 field-answer_percent = Service level: percent answered
 field-answer_within = Service level: answered within
 field-offer_timeout = Time to accept an offer
@@ -197,7 +198,7 @@ code-hint = Reports and exports use it. It cannot be changed later.
 
 ## Surveys
 tab-surveys = Surveys
-about-surveys = Ask customers how it went when an agent ends the conversation.
+about-surveys = Ask customers how it went when an agent ends the conversation. E-mail customers are asked if their mailbox has “Send a rating link” on.
 add-surveys = Add survey
 no-surveys = Customers are not surveyed
 no-surveys-hint = Add a survey to measure satisfaction.

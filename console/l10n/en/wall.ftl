@@ -34,6 +34,7 @@ status-below-target = Below target
 status-far-below-target = Far below target
 status-overloaded = Overloaded
 status-unstaffed = No agents at work
+status-loading = Loading…
 status-unknown = Out of date
 class-waits = Wait by customer class: median · slowest 5%
 idle-gap = longest idle spell { $gap }

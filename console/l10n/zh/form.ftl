@@ -39,4 +39,5 @@ copy-done = 已复制。
 copy-loopback = 此地址仅在本机有效。如需供他人使用，请先配置 HTTPS 和 http.public_url，再通过配置的地址打开本页。
 copy-by-hand = 文本已选中，请按 Ctrl+C 复制。
 fault-private-address = 本服务器不允许连接该地址，通常是因为它位于内网。请让服务器的运维人员把它加入配置中 [resources] 的 networks，然后重新加载配置（对其进程号运行 kill -HUP）。
+fault-queue-refuses = 该技能组在非工作时间会拒收消息。请在“技能组”中把“非工作时间”设为“排队等到工作时间”。
 fault-no-sip = 本服务器尚未开通电话功能。请让运维人员在配置中添加 [resources.sip]。

@@ -45,6 +45,7 @@ age-now = 刚刚
 age-minutes = { $n } 分钟
 age-hours = { $n } 小时
 age-days = { $n } 天
+needs-you = 待处理
 answered = 已回复
 late = 已超时
 unsent = 未发送

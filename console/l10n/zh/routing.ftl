@@ -72,6 +72,7 @@ overflow-hint = 本技能组排满时接收新客户。
 field-overflow_wait_over = 预计等待超过多久时也溢出
 field-length_max = 排队人数上限
 times-lead = 请填写数字加单位，例如 30秒、5分钟或 2小时。留空则使用默认值。
+field-mail_answer_within = 服务水平：邮件接起时限
 field-answer_percent = 服务水平：接起比例（%）
 field-answer_within = 服务水平：接起时限
 field-offer_timeout = 接受分配的时限
@@ -194,7 +195,7 @@ code-hint = 用于报表和导出，保存后不能修改。
 
 ## Surveys
 tab-surveys = 满意度调查
-about-surveys = 坐席结束会话时，邀请客户评价。
+about-surveys = 坐席结束会话时，邀请客户评价。邮箱开启“发送评价链接”后，邮件客户也会收到。
 add-surveys = 添加调查
 no-surveys = 尚未开启满意度调查
 no-surveys-hint = 添加调查即可衡量客户满意度。

@@ -31,6 +31,7 @@ status-below-target = 未达标
 status-far-below-target = 严重未达标
 status-overloaded = 告急
 status-unstaffed = 无坐席接待
+status-loading = 加载中…
 status-unknown = 数据已过时
 class-waits = 各客户等级的等待：中位数 · 最慢的 5%
 idle-gap = 最长连续空闲 { $gap }

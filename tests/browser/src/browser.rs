@@ -168,6 +168,40 @@ impl Browser {
         element.click().await.unwrap_or_else(|error| panic!("{selector}: {error}"));
     }
 
+    /// Opens a section of the workplace, from the rail or from More.
+    pub async fn open_section(&self, name: &str) {
+        self.open_entry(&format!("[data-section={name}], #section-{name}"), "#more-sections").await;
+    }
+
+    /// The same for a page of Settings.
+    pub async fn open_settings_page(&self, name: &str) {
+        self.open_entry(&format!(".settings-nav [data-tab={name}]"), "#more-settings").await;
+    }
+
+    async fn open_entry(&self, entry: &str, more: &str) {
+        self.until(&format!("document.querySelector('{entry}, {more}')")).await;
+        if self.ask(&format!("!document.querySelector('{entry}')")).await == true {
+            self.press_when_ready(more).await;
+        }
+        self.press_when_ready(entry).await;
+    }
+
+    /// The sections in the rail and under More, sorted.
+    pub async fn sections(&self) -> Vec<String> {
+        let has_more = self.ask("!!document.querySelector('#more-sections')").await == true;
+        if has_more {
+            self.press_when_ready("#more-sections").await;
+            self.until("document.querySelector('.rail [role=menuitem]')").await;
+        }
+        let names = "[...document.querySelectorAll('[data-section], .rail [role=menuitem]')]
+            .map((one) => one.dataset.section ?? one.id.replace('section-', '')).sort()";
+        let names = serde_json::from_value(self.ask(names).await).expect("names");
+        if has_more {
+            self.ask("document.querySelector('.rail .popover').hidePopover()").await;
+        }
+        names
+    }
+
     /// Presses a visible, enabled element. Like a person, it tries again while something covers or replaces it.
     pub async fn press_when_ready(&self, selector: &str) {
         self.press_found(&format!(

@@ -82,6 +82,20 @@ impl Node {
         Self::spawn(command, "serve", dir, listen, &["-c", &file]).await
     }
 
+    /// Kills a node of [`Self::with`], and starts it at the same address with its clock so many hours ahead.
+    pub async fn restart_later(mut self, hours: u32) -> Self {
+        self.child.kill().await.expect("killed");
+        let [library, shift, file] = ["clock.so", "shift", "tidegate.toml"].map(|name| self.dir.path().join(name));
+        let source = concat!(env!("CARGO_MANIFEST_DIR"), "/../serve/golden/clock.c");
+        let built = Command::new("cc").args(["-shared", "-fPIC", source, "-o"]).arg(&library).status().await;
+        assert!(built.expect("a C compiler").success());
+        std::fs::write(&shift, (hours * 3_600).to_string()).expect("written");
+        let mut command = Command::new(binary());
+        command.env("LD_PRELOAD", library).env("CLOCK_SHIFT_FILE", shift);
+        let listen = self.address().to_owned();
+        Self::spawn(command, "serve", self.dir, &listen, &["-c", &file.display().to_string()]).await
+    }
+
     /// Runs `tidegate init` with further arguments, and starts what it wrote. Also returns what it printed.
     pub async fn init(further: &[&str]) -> (Self, Value) {
         let (dir, port) = (tempfile::tempdir().expect("a directory"), tidegate_harness::lease_ports(1).to_string());

@@ -37,7 +37,9 @@ mod nightly {
         }
         let browser = Browser::start(1440, 900, AWAKE).await;
         browser.go(&format!("{}/console/?lang=en#token={}", node.base(), node.admin())).await;
-        for control in ["[data-section=settings]", "[data-tab=ai]", ".resource-list a", "[data-size='50']"] {
+        browser.open_section("settings").await;
+        browser.open_settings_page("ai").await;
+        for control in [".resource-list a", "[data-size='50']"] {
             browser.press_when_ready(control).await;
         }
         browser.until("document.querySelector('[name=entry-0-answer]') && document.getElementById('replay-start').disabled").await;

@@ -93,7 +93,7 @@ async fn a_spreadsheet_is_checked_sent_and_exported() {
     let Some((shop, _provider)) = shop(false).await else { return };
     let browser = &shop.browser;
     shop.load("console", shop.node.admin()).await;
-    browser.press("[data-section=campaigns]").await;
+    browser.open_section("campaigns").await;
     browser.press("[data-tab=do-not-call]").await;
     fill(browser, &[("addresses", "c2@customer.example\nnobody"), ("address", "C2@customer.example")]).await;
     browser.press("#list-add").await;

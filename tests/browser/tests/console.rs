@@ -148,7 +148,7 @@ async fn during_a_drill_an_operator_previews_a_plan_switches_it_on_and_sees_it_e
 
     // A forecast needs thirty finished contacts, and stated rates until the node has seen a minute of traffic.
     answers(&node, "/v1/tenants/1/reports/queues?from=2020-01-01", |report| report["total"]["handled"].as_u64() >= Some(35)).await;
-    browser.press("[data-section=peak]").await;
+    browser.open_section("peak").await;
     browser.press("#traffic summary").await;
     fill(&browser, "[name='rate sales']", "400").await;
     fill(&browser, "[name='rate support']", "100").await;
@@ -274,7 +274,7 @@ async fn a_supervisor_steps_into_a_chat_and_later_finds_it() {
     // Leaving the section leaves the conversation too.
     click(&browser, "#whisper").await;
     has(&browser, "#say").await;
-    browser.press("[data-section=conversations]").await;
+    browser.open_section("conversations").await;
     answers(&node, "/v1/tenants/1/seats/3", |seat| seat["presence"] == "signed_out").await;
     chen.end(&claim).await.expect("ended");
     chen.wrap_up(&claim, "sold").await.expect("wrapped up");
@@ -306,7 +306,7 @@ async fn finds_and_reports(browser: &Browser, node: &Node) {
     inspect(browser, "conversation").await;
     browser.size(1440, 1000).await;
 
-    browser.press("[data-section=reports]").await;
+    browser.open_section("reports").await;
     // A range that holds the chat even if midnight has just passed.
     click(browser, "[data-days='7']").await;
     let totals =
@@ -396,7 +396,7 @@ async fn an_unanswered_question_gets_an_answer_that_the_ai_agent_then_gives() {
 
     let browser = Browser::start(1280, 860, AWAKE).await;
     open(&browser, &node, node.admin()).await;
-    browser.press("[data-section=conversations]").await;
+    browser.open_section("conversations").await;
     browser.press("[href='#/conversations/unanswered']").await;
     sees(&browser, "[data-group]", QUESTION).await;
     sees(&browser, "[data-group]", "Times asked: 2.").await;
@@ -442,10 +442,9 @@ async fn each_role_sees_only_its_sections_and_a_phone_shows_them_all() {
         let _lin = DeskClient::sign_in(node.base(), node.agent(0)).await.expect("signed in");
         let token = if role == "agent" { node.agent(1).to_owned() } else { token_of(&node, role).await };
         open(&browser, &node, &token).await;
-        assert_eq!(
-            browser.ask("[...document.querySelectorAll('[data-section]')].map((a) => a.dataset.section).join(' ')").await,
-            allowed
-        );
+        let mut sections: Vec<_> = allowed.split(' ').collect();
+        sections.sort_unstable();
+        assert_eq!(browser.sections().await, sections);
         let mut offered = Vec::new();
         for (section, content) in SECTIONS {
             browser.run(&format!("location.hash = '#/{section}'"), vec![]).await;
@@ -463,14 +462,14 @@ async fn each_role_sees_only_its_sections_and_a_phone_shows_them_all() {
 
     let _lin = DeskClient::sign_in(node.base(), node.agent(0)).await.expect("signed in");
     open(&browser, &node, node.admin()).await;
-    click(&browser, "[data-section=peak]").await;
+    browser.open_section("peak").await;
     browser.press("#traffic summary").await;
     fill(&browser, "[name='rate sales']", "400").await;
     click(&browser, "[data-traffic='150']").await;
     browser.until("document.querySelector('#traffic [name=percent]').value === '150'").await;
     browser.until("document.querySelector('#traffic [name=\"rate sales\"]').value === '400'").await;
     // A token without a seat may hand out a waiting contact, but not join it.
-    click(&browser, "[data-section=live]").await;
+    browser.open_section("live").await;
     click(&browser, "[data-watch]").await;
     fill(&browser, "#reassign [name=agent]", "1").await;
     click(&browser, "#reassign button").await;

@@ -134,6 +134,8 @@ async fn settings(is_mine: impl Fn(&str) -> bool) {
     let Some(shop) = Shop::open(false).await else { return };
     shop.load("console", shop.node.admin()).await;
     open(&shop, "#/settings").await;
+    shop.browser.press_when_ready("#more-settings").await;
+    shop.browser.until("!document.querySelector('#more-settings')").await;
     let pages = shop.browser.until("[...document.querySelectorAll('.settings-nav a')].map((one) => one.dataset.tab)").await;
     let pages: Vec<String> = serde_json::from_value(pages).expect("names");
     assert!(ACCOUNT_PAGES.iter().chain(&RESOURCE_PAGES).all(|page| pages.contains(&(*page).to_owned())), "{pages:?}");
@@ -249,8 +251,9 @@ async fn sections_for_supervisors() {
     shop.past_customer().await;
     let token = shop.team_lead().await;
     shop.load("console", &token).await;
-    let shown = shop.browser.ask("[...document.querySelectorAll('[data-section]')].map((one) => one.dataset.section)").await;
-    assert_eq!(shown, json!(SECTIONS));
+    let mut sections = SECTIONS;
+    sections.sort_unstable();
+    assert_eq!(shop.browser.sections().await, sections);
     let watch = async || {
         shop.clear(2).await;
         let conversation = shop.chat("sales").await;

@@ -93,7 +93,7 @@ impl Journey {
     }
 
     async fn section(&self, name: &str) {
-        self.click(&format!("[data-section={name}]")).await;
+        self.open_section(name).await;
     }
 
     async fn save(&self) {

@@ -1,4 +1,4 @@
-//! Work that is owed to a customer, with a real mail server: a message that outlasts End chat, and replies in tickets.
+//! Work that is owed to a customer, with a real mail server: it outlasts End chat and a weekend, and tickets reach their customers.
 
 use crate::mail::servers::MailServers;
 use crate::support::{AWAKE, ENTER, chat, desk, says, write};
@@ -41,11 +41,12 @@ async fn a_message_outlasts_end_chat_and_tickets_reach_their_customers() {
     chat(&browser, node.base()).await;
     write(&browser, "I was charged twice").await;
     browser.until("document.querySelector('main').dataset.stage === 'waiting'").await;
+    browser.until(&format!("{} && !document.querySelector('.standing')", says(".nobody", "We have your message"))).await;
     browser.keys(".nobody [name=email]", &format!("{VISITOR}{ENTER}")).await;
     browser.until(&says(".by-email", VISITOR)).await;
     click(&browser, "#leave").await;
     click(&browser, ".sure button").await;
-    browser.until(&says("ol", "We will still answer you")).await;
+    browser.until(&says("ol", "We will still answer")).await;
 
     desk(&browser, node.base(), node.agent(0)).await;
     click(&browser, "#ready").await;
@@ -77,5 +78,47 @@ async fn a_message_outlasts_end_chat_and_tickets_reach_their_customers() {
     assert_eq!(letter["headers"]["subject"], "Re: Teapot");
     servers.send(&json!({ "text": "Blue, please.", "answers": letter["file"] }));
     browser.until(&says(".log", "Blue, please.")).await;
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_promise_outlasts_end_chat_and_open_work_outlasts_a_weekend() {
+    let servers = MailServers::start();
+    let policy = POLICY.replace("async = true", "async = true, auto_close_after = 'never'");
+    let config = CONFIG.to_owned() + &servers.mailbox("");
+    let listen = format!("127.0.0.1:{}", tidegate_harness::lease_ports(1));
+    let (node, browser) = tokio::join!(Node::with(&listen, &config, &policy, &[]), Browser::start(1440, 900, AWAKE));
+    chat(&browser, node.base()).await;
+    write(&browser, "Can you match this price?").await;
+    let visitor = browser.window().await;
+    browser.another(false).await;
+    let agent = browser.window().await;
+    desk(&browser, node.base(), node.agent(0)).await;
+    click(&browser, "#ready").await;
+    click(&browser, ".offer .accept").await;
+    browser.until(&says(".log", "Can you match this price?")).await;
+    write(&browser, "I will answer within the hour").await;
+    click(&browser, "#snooze").await;
+    click(&browser, "[data-snooze=hour]").await;
+    browser.until(&says("#list-snoozed", "1 snoozed")).await;
+    browser.switch(&visitor).await;
+    click(&browser, "#leave").await;
+    click(&browser, ".sure button").await;
+    browser.until(&says("ol", "We will still answer")).await;
+    browser.switch(&agent).await;
+    browser.until(&says("#list-snoozed", "1 snoozed")).await;
+
+    servers.send(&json!({ "text": "Where is my teapot?", "headers": { "Subject": "Teapot" } }));
+    click(&browser, ".offer .accept").await;
+    browser.until(&says("#inbox-list", "Where is my teapot?")).await;
+    browser.until(&says(".mail", "Where is my teapot?")).await;
+    write(&browser, "I am asking the courier and will write on Tuesday").await;
+    servers.read(WRITER, 1);
+    browser.go("about:blank").await;
+
+    let node = node.restart_later(49).await;
+    desk(&browser, node.base(), node.agent(0)).await;
+    browser.until(&says("#inbox-list", "I am asking the courier")).await;
+    assert_eq!(node.ask("/v1/tenants/1/contacts").await["contacts"].as_array().map(Vec::len), Some(2));
     browser.end().await;
 }

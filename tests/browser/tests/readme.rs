@@ -22,19 +22,19 @@ async fn tour(lang: &str, [human, today, reply]: [&str; 3]) {
     let browser = Browser::start(1440, 900, AWAKE).await;
     let shows = |selector: &str, text: &str| format!("document.querySelector('{selector}')?.textContent.includes('{text}')");
     browser.go(&address).await;
-    browser.press_when_ready("[data-section=peak]").await;
+    browser.open_section("peak").await;
     browser.until("document.querySelector('.peak-forecast[aria-busy=false] canvas')").await;
     picture(&browser, &format!("readme-peak-{lang}.png")).await;
 
     // The AI agent answers first, so the headlines are those of people.
-    browser.press("[data-section=live]").await;
+    browser.open_section("live").await;
     browser.until(&shows("[data-figure=level-hour]", human)).await;
     picture(&browser, &format!("demo-live-{lang}.png")).await;
-    browser.press("[data-section=reports]").await;
+    browser.open_section("reports").await;
     browser.until(&shows("[data-figure=human_service_level]", "%")).await;
     picture(&browser, &format!("demo-reports-{lang}.png")).await;
 
-    browser.press("[data-section=inbox]").await;
+    browser.open_section("inbox").await;
     browser.press_when_ready("#ready").await;
     for _ in 0..2 {
         browser.press_when_ready(".offer .accept:enabled").await;

@@ -17,11 +17,11 @@ fn there(selector: &str) -> String {
 pub async fn console(browser: &Browser, node: &Node, token: &str) {
     browser.go("about:blank").await;
     browser.go(&format!("{}/console/?lang=en#token={token}", node.base())).await;
-    browser.press("[data-section=settings]").await;
+    browser.open_section("settings").await;
 }
 
 pub async fn tab(browser: &Browser, name: &str) {
-    browser.press(&format!("[data-tab={name}]")).await;
+    browser.open_settings_page(name).await;
     browser.until(&there(&format!("[data-settings={name}] :is(table, .card)"))).await;
 }
 
@@ -455,7 +455,7 @@ async fn accept_offer(browser: &Browser) {
 /// What the first administrator hands out: the invitations of two agents and a supervisor, and the snippet.
 async fn set_up_a_team(browser: &Browser, node: &Node) -> [String; 4] {
     accept_invitation(browser, node.first_admin_link(), Some("owner")).await;
-    browser.press("[data-section=settings]").await;
+    browser.open_section("settings").await;
     tab(browser, "queues").await;
     browser.press("#add").await;
     fill(browser, &[("name", "returns"), ("en", "Returns"), ("zh", "退货"), ("offer_timeout", "10min")]).await;
@@ -483,10 +483,10 @@ async fn a_new_team_goes_from_an_empty_directory_to_its_first_report() {
     let [ann, bob, sue, snippet] = set_up_a_team(&browser, &node).await;
     accept_invitation(&browser, &sue, None).await;
     let sue = browser.window().await;
-    browser.press("[data-section=reports]").await;
+    browser.open_section("reports").await;
     let first_day = value(&browser, "#filters [type=date]").await;
     browser.until("document.querySelector('#report [data-total=contacts]')?.textContent === '0'").await;
-    browser.press("[data-section=live]").await;
+    browser.open_section("live").await;
     start_work(&browser, &ann).await;
     let ann = browser.window().await;
 
@@ -539,7 +539,7 @@ async fn a_new_team_goes_from_an_empty_directory_to_its_first_report() {
     // The history follows the log, so the supervisor asks again until it has the end.
     browser.switch(&sue).await;
     browser.until(&there("#watch[data-state=ended]")).await;
-    browser.press("[data-section=conversations]").await;
+    browser.open_section("conversations").await;
     browser.keys("#search", &format!("teapot{ENTER}")).await;
     let found = says("#results[data-for=teapot] [data-contact]", "Served");
     let again = "document.querySelector('#results[data-for=teapot]') && document.getElementById('search').form.requestSubmit()";
@@ -547,7 +547,7 @@ async fn a_new_team_goes_from_an_empty_directory_to_its_first_report() {
     browser.press("[data-contact]").await;
     browser.until(&format!("{} && {}", says("#detail", "Mei Tan"), says("#transcript", "She wants a refund"))).await;
     pictures(&browser, "journey-search").await;
-    browser.press("[data-section=reports]").await;
+    browser.open_section("reports").await;
     // Today, unless midnight has passed since.
     set(&browser, "#filters [type=date]", &first_day).await;
     browser.until(&says("#report tbody", "Returns")).await;

@@ -151,7 +151,7 @@ async fn an_open_desk_and_an_open_console_outlast_their_sessions_first_life() {
     assert_ne!(node.ask("/v1/tenants/1/agents/1").await["presence"], "signed_out");
 
     browser.switch(&console).await;
-    browser.press("[data-section=settings]").await;
+    browser.open_section("settings").await;
     browser.press("[data-tab=people]").await;
     browser.until(&says("main", "Chen")).await;
     browser.end().await;
@@ -214,7 +214,7 @@ async fn a_team_lead_signs_in_once_for_the_inbox_the_reports_and_every_tab() {
     visit(&browser, &link, "invitation").await;
     submit(&browser, &[("new", PASSWORD), ("repeat", PASSWORD)]).await;
     browser.until(&format!("{AT_CONSOLE} && location.hash === '#/reports/agents'")).await;
-    browser.press("[data-section=inbox]").await;
+    browser.open_section("inbox").await;
     browser.until(LIVE).await;
     let first = browser.window().await;
 
@@ -268,7 +268,7 @@ async fn an_invitation_and_a_password_reset_arrive_by_mail() {
     visit(&browser, node.first_admin_link(), "first").await;
     let first = [("login", "ada"), ("new", PASSWORD), ("repeat", PASSWORD), ("email", "ada@shop.example")];
     submit(&browser, &first).await;
-    browser.press("[data-section=settings]").await;
+    browser.open_section("settings").await;
     tab(&browser, "people").await;
     add_person(&browser, &[("name", "Bo"), ("login", "bo")], "no_address").await;
     add_person(&browser, &[("name", "Mei"), ("login", "mei"), ("email", "mei@shop.example")], "sent").await;
@@ -315,7 +315,7 @@ async fn the_first_administrator_takes_a_chat_with_the_same_sign_in() {
     let browser = Browser::start(1280, 900, AWAKE).await;
     visit(&browser, node.first_admin_link(), "first").await;
     submit(&browser, &[("login", "ada@shop.example"), ("new", PASSWORD), ("repeat", PASSWORD)]).await;
-    browser.press("[data-section=settings]").await;
+    browser.open_section("settings").await;
     tab(&browser, "people").await;
     browser.press("#take-myself").await;
     browser.keys("[name=own-name]", "Ada").await;
@@ -325,7 +325,7 @@ async fn the_first_administrator_takes_a_chat_with_the_same_sign_in() {
     browser.reload().await;
     browser.until(&format!("{LIVE} && document.querySelector('#field')")).await;
 
-    browser.press("[data-section=settings]").await;
+    browser.open_section("settings").await;
     tab(&browser, "people").await;
     browser.press("[data-edit='ada@shop.example']").await;
     fill(&browser, &[("name", "Ada L.")]).await;
@@ -342,7 +342,7 @@ async fn an_inbox_is_shown_only_in_its_own_team_and_moves_when_its_work_is_done(
     let browser = Browser::start(1280, 900, AWAKE).await;
     visit(&browser, node.first_admin_link(), "first").await;
     submit(&browser, &[("login", "ada@shop.example"), ("new", PASSWORD), ("repeat", PASSWORD)]).await;
-    browser.press("[data-section=inbox]").await;
+    browser.open_section("inbox").await;
     browser.keys("[name=own-name]", "Ada One").await;
     browser.press("#take-conversations").await;
     browser.until(LIVE).await;
@@ -362,10 +362,10 @@ async fn an_inbox_is_shown_only_in_its_own_team_and_moves_when_its_work_is_done(
     browser.press("#tenant [value='2']").await;
     browser.until("document.querySelector('#inbox-move:disabled') && !document.querySelector('.desk-columns')").await;
     look(&browser, "inbox-elsewhere").await;
-    browser.press("[data-section=settings]").await;
+    browser.open_section("settings").await;
     browser.reload().await;
     browser.until(&format!("{LIVE} && document.querySelector('main[data-chats=\"1\"]')")).await;
-    browser.press("[data-section=inbox]").await;
+    browser.open_section("inbox").await;
     browser.press("#inbox-return").await;
     browser.until("document.querySelector('#tenant').value === '1' && document.querySelector('#field')").await;
     browser.end().await;
@@ -379,7 +379,7 @@ async fn another_tab_neither_signs_out_nor_switches_over_open_work() {
     visit(&browser, &link, "invitation").await;
     submit(&browser, &[("new", PASSWORD), ("repeat", PASSWORD)]).await;
     browser.press("[data-role=supervisor]").await;
-    browser.press("[data-section=inbox]").await;
+    browser.open_section("inbox").await;
     take_a_chat(&browser, &node).await;
     browser.ask("window.isSamePage = true").await;
     browser.press("#account").await;

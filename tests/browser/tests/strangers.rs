@@ -128,8 +128,8 @@ async fn a_clock_wrong_by_an_hour_changes_nothing_on_any_page() {
         let customer = browser.window().await;
         let (began, began_ms) = (Instant::now(), browser.ask(REAL_MS).await);
         write(&browser, "hello").await;
-        // The standing and the times are the node's, and the connection goes on.
-        browser.until("document.querySelector('.standing')").await;
+        // The stage and the times are the node's, and the connection goes on.
+        browser.until("document.querySelector('main[data-stage=waiting]')").await;
         browser.keys("#field", "x").await;
         let shown_time = browser.until("document.querySelector('li.own[data-n] time')?.textContent").await;
         let minutes = format!(

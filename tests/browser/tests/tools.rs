@@ -138,7 +138,7 @@ mod nightly {
 
         console(&browser, &node, node.admin()).await;
         browser.until(&says("[data-section=approvals] .rail-count", "4")).await;
-        browser.press("[data-section=approvals]").await;
+        browser.open_section("approvals").await;
         browser.until(&says(&calls[1], "480.00")).await;
         browser.assert_accessible().await;
         pictures(&browser, "approvals").await;
@@ -161,7 +161,7 @@ mod nightly {
         browser.until(&says(&calls[1], "Approved by operations")).await;
         browser.press(&format!("{} a", calls[1])).await;
         browser.until(&says("body", "Refund: approved (operations)")).await;
-        browser.press("[data-section=settings]").await;
+        browser.open_section("settings").await;
         start_from_answers(&browser, &node).await;
         tab(&browser, "tools").await;
         browser.press("[data-edit=refund]").await;

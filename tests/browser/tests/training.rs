@@ -24,7 +24,9 @@ mod nightly {
 
     async fn practise_beside_a_real_chat(browser: &Browser, node: &Node) {
         desk(browser, node.base(), node.agent(0)).await;
-        press(browser, &["#ready", "[data-section=training]", "[data-start=late-parcel-en]"]).await;
+        press(browser, &["#ready"]).await;
+        browser.open_section("training").await;
+        press(browser, &["[data-start=late-parcel-en]"]).await;
         accept_practice(browser).await;
         write(browser, "Order number? <b>now</b>").await;
         press(browser, &["[data-correction=Greeting] [data-use]"]).await;
@@ -40,7 +42,8 @@ mod nightly {
         browser.keys("#field", "A real draft").await;
         let conversation = browser.ask("document.querySelector('.chat').dataset.conversation").await;
 
-        press(browser, &["[data-section=training]", "[data-start=late-parcel-en]"]).await;
+        browser.open_section("training").await;
+        press(browser, &["[data-start=late-parcel-en]"]).await;
         accept_practice(browser).await;
         browser.until(&format!("{} && {FIELD} === ''", says(".thread", "48213"))).await;
         write(browser, "Sorry! And your address?").await;
@@ -74,7 +77,8 @@ mod nightly {
 
     async fn supervise(browser: &Browser, node: &Node) {
         browser.go(&format!("{}/console/?lang=en#token={}", node.base(), node.admin())).await;
-        press(browser, &["[data-section=training]", "[data-tab=results]", "[data-result]"]).await;
+        browser.open_section("training").await;
+        press(browser, &["[data-tab=results]", "[data-result]"]).await;
         browser.until(&says("#lines", "<b>now</b>")).await;
         press(browser, &["#to-results", "[data-remove]", "[data-confirm]"]).await;
         browser.until(&says("#results-list", "Nothing to show")).await;

@@ -176,7 +176,8 @@ async fn plan_from_an_export(language: &'static str) {
 /// Forecasts, schedules and publishes the week that begins today. Returns an agent's id, and a later day on which they work.
 async fn publish(user: &User, node: &Node) -> (String, String) {
     user.open(node, "console", &token(node, "planner").await).await;
-    for control in ["[data-section=workforce]", "#data-history", "#take-history"] {
+    user.browser.open_section("workforce").await;
+    for control in ["#data-history", "#take-history"] {
         user.press(control).await;
     }
     user.forecast_and_staff().await;
@@ -210,7 +211,7 @@ async fn run_a_week(language: &'static str) {
     let seat: usize = person.split('-').next().and_then(|seat| seat.parse().ok()).expect("a seat");
     user.open(&node, "desk", node.agent(seat - 1)).await;
     user.browser.until(LIVE).await;
-    user.press("[data-section=workforce]").await;
+    user.browser.open_section("workforce").await;
     user.sees(&format!(".my-day[data-day='{day}'] .my-shift")).await;
     user.inspect("my-shifts").await;
     user.press("#ask-leave").await;
@@ -221,7 +222,7 @@ async fn run_a_week(language: &'static str) {
     user.sees("#my-adherence :is(.notice.warn, #adherence-total)").await;
 
     user.open(&node, "console", &token(&node, "supervisor").await).await;
-    user.press("[data-section=workforce]").await;
+    user.browser.open_section("workforce").await;
     user.visit("requests").await;
     user.press("#requests [data-review]").await;
     let level = async |column: u8| user.number(&format!("#effect-days tr[data-day='{day}'] td:nth-child({column})")).await;

@@ -50,7 +50,12 @@ export function statusOf({ chat, entry }: Row): string {
 export function isOwed(row: Row): boolean {
   const status = statusOf(row);
   if (status === "wrap-up" || status === "ended") return false;
-  return row.chat?.isServed.value ? row.chat.owedSince.value !== null : (row.entry?.assignment?.answer_owed ?? false);
+  const { chat, entry } = row;
+  const isListed = !!(entry?.assignment?.answer_owed || entry?.assignment?.needs_agent);
+  if (!chat?.isServed.value) return isListed;
+  // The node knows more than the transcript shows, unless its list is older than the last reply.
+  const replyN = chat.items.value.findLast(({ kind }) => kind === "agent")?.n ?? 0;
+  return chat.owedSince.value !== null || (isListed && (entry?.n ?? 0) >= replyN);
 }
 
 const RANKS = ["reserved", "waiting", "active", "automated", "pending", "snoozed", "scheduled", "ended"];

@@ -14,7 +14,7 @@ import { channelIcon } from "../../ui/channel";
 import { everyFiveSeconds, everyMinute, now } from "../state/clock";
 import { agentName, hexSeat } from "../state/people";
 import { selected } from "../state/screen";
-import { queueName, riskOf } from "../state/store";
+import { placeFacts, riskOf } from "../state/store";
 import { ticked } from "./filters";
 import { unreadMentions } from "./mentions";
 import { t } from "./messages";
@@ -42,6 +42,7 @@ function stateText(row: Row): string {
   if (chat?.isServed.value) {
     const since = chat.owedSince.value;
     if (chat.parked.value) return t(chat.parked.value === "quiet" ? "parked-quiet" : "parked-interrupted");
+    if (since === null && isOwed(row)) return t("needs-you");
     if (since === null) return summaryOf(row)?.last ? t("answered") : "";
     return now() - since < HOUR ? duration(everyFiveSeconds() - since) : shortAge(everyMinute() - since);
   }
@@ -105,7 +106,7 @@ export function ListRow({ row, place, of, top, isTabStop, onTick, onMenu }: RowP
   const isMentioned = useFollowed(() => !entry?.mention && unreadMentions.value.has(row.conversation), row);
   const at = entry?.mention ? entry.at : (chat?.items.value.at(-1)?.at ?? entry?.at);
   const colleague = !chat && !entry?.isMine && entry?.agent && agentName(hexSeat(entry.agent));
-  const facts = [colleague, queueName(queueOf(row)), !channel.startsWith("#") && channel && channelLabel(channel)];
+  const facts = [colleague, ...placeFacts(queueOf(row), channel && !channel.startsWith("#") ? channelLabel(channel) : undefined)];
   const Channel = channelIcon(kind ?? "web");
   const tabindex = isTabStop ? 0 : -1;
   function open(event: MouseEvent): void {

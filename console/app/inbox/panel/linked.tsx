@@ -65,7 +65,7 @@ function Conversation({ chat, other, onRefused }: { chat: Chat; other: Other; on
       {read && (
         <ol class="transcript-list">
           <StaffItems items={read.items} customer={nameOf(chat)} agentName={agentName} isOwn={wasMe} queueName={queueName}
-            fetchFile={filesOf(other.conversation)} filesOnRequest={!isOrigin} renderItem={(item) => (isOrigin && item.kind === "mail" ? <MailItem item={item} /> : undefined)} />
+            fetchFile={filesOf(other.conversation)} filesOnRequest={!isOrigin} renderItem={(item) => (item.kind === "mail" ? <MailItem item={item} /> : undefined)} />
         </ol>
       )}
     </li>

@@ -116,6 +116,10 @@ export const nameOf = (chat: Chat): string => knownName(chat) || (chat.contact ?
 
 export const queueName = (name: string): string => visibleName(catalogue.value.queues.find((one) => one.name === name)?.[language.value] || name);
 
+/** Where a conversation is. A channel that is named like its queue says nothing more. */
+export const placeFacts = (queue?: string, channel?: string): string[] =>
+  [queue && queueName(queue), channel?.toLowerCase() !== queue?.toLowerCase() && channel].filter((fact): fact is string => !!fact);
+
 export const dispositionsOf = (chat: Chat): Choice[] => catalogue.value.queues.find((one) => one.name === about(chat).queue)?.wrap_up ?? PLAIN_WRAP_UP;
 
 export type Risk = "calm" | "warn" | "breach";

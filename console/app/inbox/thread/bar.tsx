@@ -24,7 +24,8 @@ function presenceText(): string {
   if (isAway.value) return t("presence-away");
   const code = presence.value === "paused" && pauseReason.value;
   if (!code) return t(presence.value === "signed_out" ? "presence-offline" : `presence-${presence.value}`);
-  return `${t("presence-paused")}: ${labelOf(catalogue.value.pause.find((one) => one.code === code) ?? { code }, "pause")}`;
+  const reason = labelOf(catalogue.value.pause.find((one) => one.code === code) ?? { code }, "pause");
+  return reason === t("presence-paused") ? reason : `${t("presence-paused")}: ${reason}`;
 }
 
 function Presence(): VNode {

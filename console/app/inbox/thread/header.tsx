@@ -19,7 +19,7 @@ import { isAsked } from "../state/outbox";
 import { absentIn } from "../state/reach";
 import { closeDialog, isDetailsOpen, openDetails, openDialog, showList } from "../state/screen";
 import { canSnooze } from "../state/status";
-import { about, catalogue, knownName, nameOf, queueName } from "../state/store";
+import { about, catalogue, knownName, nameOf, placeFacts } from "../state/store";
 import { t } from "../state/text";
 import { chatCommands } from "./commands";
 
@@ -84,8 +84,7 @@ export function Header({ chat }: { chat: Chat }): VNode {
         <h2 id="customer-name"><bdi class="ellipsis">{nameOf(chat)}</bdi></h2>
         <div class="thread-facts ellipsis">
           {role && <span>{t(advises(role) ? "role-advising" : "role-joined")}</span>}
-          {queue && <span><bdi>{queueName(queue)}</bdi></span>}
-          {channel && <span><bdi>{visibleName(channel)}</bdi></span>}
+          {placeFacts(queue, visibleName(channel)).map((fact) => <span key={fact}><bdi>{fact}</bdi></span>)}
           {parked && <span>{t(parked === "quiet" ? "parked-quiet" : "parked-interrupted")}</span>}
           {chat.isServed.value && <Connected conversation={chat.conversation} />}
         </div>

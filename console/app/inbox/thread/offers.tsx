@@ -11,7 +11,7 @@ import { accept } from "../state/actions";
 import { everySecond } from "../state/clock";
 import { isAsked } from "../state/outbox";
 import { agentName } from "../state/people";
-import { invitations, offers, queueName } from "../state/store";
+import { invitations, offers, placeFacts } from "../state/store";
 import { t } from "../state/text";
 import type { Offer } from "../state/types";
 import { askWhyDeclined } from "./dialogs";
@@ -31,7 +31,7 @@ function OfferCard({ offer }: { offer: Offer }): VNode {
   const waitedMs = (offer.waited_ms ?? offer.now - (offer.waiting_since ?? offer.now)) + performance.now() - offer.seenAt;
   const isAccepted = useComputed(() => isAsked("accept", "offer", offer.offer)).value;
   const role = invitations.value.get(offer.offer)?.role;
-  const facts = [offer.queue && queueName(offer.queue), visibleName(offer.channel), visibleName(offer.class)].filter(Boolean);
+  const facts = [...placeFacts(offer.queue, visibleName(offer.channel)), visibleName(offer.class)].filter(Boolean);
   return (
     <article class="offer" data-role={role} data-offer={offer.offer} data-left={Math.round(leftMs)}>
       <span class="offer-count" role="timer" aria-live="off" data-urgent={leftMs < URGENT_MS ? "" : undefined} style={{ "--left": leftMs / Math.max(1, offer.timeout_ms) }}>

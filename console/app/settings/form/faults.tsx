@@ -33,14 +33,15 @@ export function faultsOf(error: unknown): Fault[] {
   return field ? [{ field, problem: detail ?? "" }] : [];
 }
 
-/** What only the server's operator can change. The page says it in the reader's language, with the remedy. */
-const FOR_OPERATOR: [RegExp, string][] = [
+/** Faults whose remedy lies outside the form. The page says them in the reader's language, and in its own words. */
+const EXPLAINED: [RegExp, string][] = [
   [/private addresses are not allowed|does not allow connections to this address/, "fault-private-address"],
   [/no SIP listener for tenants/, "fault-no-sip"],
+  [/set closed = "wait" in the policy/, "fault-queue-refuses"],
 ];
 
 export function reasonText(reason: string): string {
-  const known = FOR_OPERATOR.find(([pattern]) => pattern.test(reason));
+  const known = EXPLAINED.find(([pattern]) => pattern.test(reason));
   return known ? t(known[1]) : visible(reason);
 }
 

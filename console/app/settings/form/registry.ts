@@ -24,6 +24,8 @@ export interface SettingsPage {
   write?: string;
   /** The page covers every tenant, so a user who is bound to one does not see it. */
   everyTenant?: boolean;
+  /** The page is under More, unless the tenant has a resource of one of these kinds. */
+  usedWith?: string[];
   /** How the page relates to the configuration file: a note that the frame offers below it. */
   kept?(): string;
 }

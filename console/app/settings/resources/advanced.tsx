@@ -1,6 +1,7 @@
 // Every setting that the form above has no control for, generated from the kind's schema.
 
 import type { VNode } from "preact";
+import { language } from "../../lib/language";
 import { useContext } from "preact/hooks";
 import { visibleName } from "../../lib/text";
 import { Advanced } from "../form";
@@ -19,9 +20,9 @@ function labelOf(at: string): string {
   return optional(`key-${parent}-${key}`) ?? optional(`key-${key}`) ?? key.replaceAll("_", " ").replace(/^./, (first) => first.toUpperCase());
 }
 
-/** The schema describes the configuration file, where secrets and files are paths. */
+/** The schema describes the configuration file, where secrets and files are paths, and only in English. */
 function hintOf(at: string, { description }: Schema): string | undefined {
-  return /_files?$/.test(at) ? optional(`key-${keysOf(at).at(-1)}-hint`) : description?.replaceAll("\n", " ").replace(/[`\\]/g, "");
+  return /_files?$/.test(at) || language.value !== "en" ? optional(`key-${keysOf(at).at(-1)}-hint`) : description?.replaceAll("\n", " ").replace(/[`\\]/g, "");
 }
 
 const firstOf = (schema: Schema): unknown => (schema.type === "object" ? {} : (choicesOf(schema)?.[0] ?? (schema.type === "integer" ? 1 : "")));

@@ -17,7 +17,7 @@ export const pages: SettingsPage[] = [
   { ...overPolicy("queues"), group: "routing", icon: Layers, view: Queues },
   { ...overPolicy("hours"), group: "routing", icon: Clock, view: Hours },
   { ...overPolicy("rules"), group: "routing", icon: Split, view: Rules },
-  { ...overPolicy("plans"), group: "routing", icon: Waves, view: Plans },
+  { ...overPolicy("plans"), group: "routing", icon: Waves, view: Plans, usedWith: [] },
   { ...overPolicy("tickets"), group: "routing", icon: Ticket, view: Tickets },
   { ...overPolicy("codes"), group: "team", icon: ListChecks, view: Codes },
   { ...overPolicy("surveys"), group: "data", icon: Smile, view: Surveys },

@@ -168,6 +168,7 @@ export function QueueForm({ policy, agents, entry, writable, place, saved }: Que
           <div class="fields">
             <NumberField label={t("field-answer_percent")} min={1} max={100} placeholder="80" {...bindDesk("answer_percent")} />
             <DurationField label={t("field-answer_within")} placeholder="20s" {...bindDesk("answer_within")} />
+            <DurationField label={t("field-mail_answer_within")} placeholder={draft.desk.answer_within ?? "20s"} {...bindDesk("mail_answer_within")} />
           </div>
           <div class="fields">{duration("offer_timeout", "20s")}{duration("wrap_up", "0s")}</div>
           <div class="fields">{duration("overdue_after", t("never"))}{duration("gives_up_after", t("never"))}</div>

@@ -11,7 +11,7 @@ import { Tenants } from "./tenants";
 import { Tokens } from "./tokens";
 import { Webhooks } from "./webhooks";
 
-const page = (id: string) => ({ id, group: "system" as const, label: () => t(`tab-${id}`) });
+const page = (id: string) => ({ id, group: "system" as const, usedWith: [], label: () => t(`tab-${id}`) });
 
 export const pages: SettingsPage[] = [
   { ...page("policy"), icon: FileCode, view: PolicyText, read: "read_policy", write: "write_policy", kept: () => t("kept-policy") },

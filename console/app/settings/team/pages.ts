@@ -13,5 +13,5 @@ export const pages: SettingsPage[] = [
   { ...worded("people", "people"), group: "team", icon: Users, view: People, read: "read_floor", write: "write_roster" },
   { ...worded("skills", "policy"), group: "team", icon: Award, view: Skills, read: "read_policy", write: "write_policy" },
   { ...worded("replies", "data"), group: "automation", icon: MessageSquareText, view: Replies, read: "read_floor", write: "write_roster" },
-  { ...worded("faq", "data"), group: "automation", icon: CircleHelp, view: Faq, read: "read_policy", write: "write_policy" },
+  { ...worded("faq", "data"), group: "automation", icon: CircleHelp, view: Faq, usedWith: ["ai"], read: "read_policy", write: "write_policy" },
 ];

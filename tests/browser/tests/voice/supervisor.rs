@@ -18,7 +18,7 @@ async fn a_supervisor_listens_whispers_barges_in_and_leaves() {
     let session = node.say("POST", "/v1/auth/invitation", &body.to_string()).await;
     let browser = with_microphone(&node, SUPERVISOR, 1440).await;
     browser.go(&format!("{}/console/?lang=en#token={}", node.base(), session["token"].as_str().expect("a token"))).await;
-    browser.press("[data-section=live]").await;
+    browser.open_section("live").await;
     browser.run(TAP, vec![]).await;
     browser.press_when_ready("[data-watch]").await;
     let steps: [(&str, &str, &[f32], &[f32]); 4] = [

@@ -97,6 +97,7 @@ function Fields(): VNode {
         <Setting at="/signature" label="mail-signature" rows={2} />
         <Setting at="/agent_signature" label="mail-agent-signature" rows={2} />
         <Setting at="/acknowledgement" label="mail-acknowledgement" rows={2} />
+        <Setting at="/surveys" label="mail-surveys" />
       </Part>
       <Part id="mail-routing">
         <Setting at="/queue" label="queue" unset={t("default-queue")} />
@@ -121,6 +122,6 @@ export const mailboxes: Listing = {
   kinds: { email: { Fields, afterSave, fileOnly: ["/smtp", "/send/directory"], testable: () => true, summary: (settings) => textOf(settings.address) } },
   variants: Object.entries(PRESETS).map(([id, settings]) => ({
     id, kind: "email", name: "mail", icon: settings.oauth ? LogIn : id === "imap" ? Server : KeyRound,
-    start: ({ resources }) => ({ ...draftOf(settings), choices: { visitors: !resources.some((one) => one.kind === "email") } }),
+    start: ({ resources }) => ({ ...draftOf({ ...settings, surveys: true }), choices: { visitors: !resources.some((one) => one.kind === "email") } }),
   })),
 };
