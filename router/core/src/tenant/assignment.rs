@@ -328,11 +328,10 @@ impl Tenant {
         }
     }
 
-    /// Its assignee has left, so a snooze would keep an unanswered customer or a ticket out of everybody's sight. So would a wait
-    /// for the customer that never ends.
+    /// Its assignee has left, so a snooze would keep an unanswered customer, a promise or a ticket out of everybody's sight.
     pub(super) fn end_snooze_if_owed(&mut self, slot: u32) {
-        let waits_for_ever = self.is_ended_only_by_agent(slot) && self.wakes_at(slot).is_none();
-        if waits_for_ever || self.is_order(slot) || self.conversations.get(slot).is_some_and(|c| !c.dialogue.is_answered) {
+        let may_be_promised = self.is_ended_only_by_agent(slot);
+        if may_be_promised || self.is_order(slot) || self.conversations.get(slot).is_some_and(|c| !c.dialogue.is_answered) {
             self.wake_if_pending(slot, Wake::Snooze);
         }
     }

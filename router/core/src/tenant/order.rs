@@ -312,6 +312,9 @@ impl Tenant {
             OrderStage::Late { .. } => {
                 order.stage = OrderStage::Late { again: at + TOLD_AGAIN_AFTER };
                 self.item(slot, Item::OrderLate { due });
+                if self.wakes_at(slot).is_none() {
+                    self.return_ticket(slot);
+                }
             }
             OrderStage::Asked { .. } => self.close_order(slot),
             OrderStage::Reopened { .. } => self.reopen(slot),
@@ -320,12 +323,16 @@ impl Tenant {
         self.rearm(slot);
     }
 
-    /// A waiting order goes before whatever is not overdue.
-    fn hurry(&mut self, slot: u32) {
-        // A reply is no end: the customer was promised this deadline.
+    /// A reply ends no ticket, so a pending one needs its agent again.
+    fn return_ticket(&mut self, slot: u32) {
         if self.version >= since::TICKET_REPLIES {
             self.wake_if_pending(slot, tidegate_model::output::Wake::Snooze);
         }
+    }
+
+    /// A waiting order goes before whatever is not overdue.
+    fn hurry(&mut self, slot: u32) {
+        self.return_ticket(slot);
         // It has waited for an assignee who is signed out.
         let is_aside = self.conversations.get(slot).is_some_and(|c| c.owner == Owner::Aside);
         if is_aside && self.version >= since::TICKET_REPLIES && self.may_come_back(slot) {

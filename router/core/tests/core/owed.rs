@@ -71,6 +71,17 @@ fn without_automatic_closing_a_reply_outlasts_its_visitor_and_its_author() {
 }
 
 #[test]
+fn the_promise_of_an_agent_who_is_disabled_returns_to_the_queue() {
+    let mut floor = Floor::help_desk(&format!("{POLICY}auto_close_after = 'never'"), 1);
+    floor.write(1);
+    let claim = floor.accept(1);
+    floor.reply(1, claim);
+    floor.seat(1, SeatAct::Snooze { claim, until: Some(floor.now() + Millis(10 * DAY)) });
+    floor.change_access(1, AccessChange::Disable);
+    assert_eq!(floor.state(1).0, Waiting);
+}
+
+#[test]
 fn a_time_out_ends_only_an_answered_contact() {
     let mut floor = Floor::help_desk(POLICY, 1);
     floor.write(1);

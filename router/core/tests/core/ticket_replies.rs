@@ -191,3 +191,16 @@ fn an_answered_ticket_stays_its_agents_and_returns_before_its_deadline() {
     assert_ne!(floor.state(ticket).0, Pending);
     assert!(floor.tenant.contact_status(ConversationId(ticket)).is_some_and(|status| status.needs_agent()));
 }
+
+#[test]
+fn a_late_ticket_returns_every_day_unless_it_is_snoozed() {
+    for (snoozed_ms, expected) in [(None, Active), (Some(9 * DAY), Snoozed)] {
+        let (mut floor, ticket, claim) = chat_ticket();
+        floor.pass(5 * DAY + HOUR);
+        floor.reply(2, claim);
+        floor.seat(2, SeatAct::Snooze { claim, until: snoozed_ms.map(|ms| floor.now() + Millis(ms)) });
+        assert_ne!(floor.state(ticket).0, Active);
+        floor.pass(DAY);
+        assert_eq!(floor.state(ticket), (expected, 2));
+    }
+}
