@@ -203,10 +203,15 @@ pub(crate) fn shorten_retention(tenant: &mut Tenant, _: u32, _: u32) -> Checked<
         Check::Settings.require(age_ms == days * DAY_MS || is_shown == (age_ms < days * DAY_MS), || {
             format!("messages are kept for {days} days; {} is {age_ms} ms old, and shown: {is_shown}", text.word)
         })?;
-        expired.extend((!is_shown).then_some(place));
+        // A task keeps its attributes, and so its note, for those days from its end.
+        let is_in_task = ledger.contacts.iter().filter(|task| task.conversation == text.conversation).any(|task| {
+            Channel::of(task.customer) == Channel::Task && task.ended_ms.is_none_or(|ended_ms| now_ms <= ended_ms + days * DAY_MS)
+        });
+        expired.extend((!is_shown).then_some((place, is_in_task)));
     }
-    expired.iter().rev().take(4).try_for_each(|place| search::misses_expired(tenant, &ledger.texts[*place]))?;
-    expired.iter().for_each(|place| tenant.ledger.texts[*place].kept_until_ms = now_ms);
+    let mut gone = expired.iter().rev().filter(|(_, is_in_task)| !is_in_task).take(4);
+    gone.try_for_each(|(place, _)| search::misses_expired(tenant, &ledger.texts[*place]))?;
+    expired.iter().for_each(|(place, _)| tenant.ledger.texts[*place].kept_until_ms = now_ms);
     tenant.admin("PUT", &path, body(tenant, Resource::Retention, None, false)).map(|_| !expired.is_empty())
 }
 

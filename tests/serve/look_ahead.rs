@@ -51,7 +51,7 @@ async fn a_forecast_starts_from_the_live_state_and_changes_nothing() {
     let node = Serve::on(dir.path()).start();
     let early = ask(&node, &json!({})).json();
     assert_eq!((&early["status"], &early["forecast"]), (&json!("too-little-history"), &Value::Null), "{early}");
-    assert!(early["detail"].as_str().is_some_and(|detail| detail.contains("finish 0 contacts")), "{early}");
+    assert!(early["detail"].as_str().is_some_and(|detail| detail.contains("finished 0 contacts")), "{early}");
 
     let mut desk = node.desk("Lin").await;
     let _served = make_history(&node, &mut desk).await;

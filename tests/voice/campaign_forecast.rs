@@ -271,7 +271,7 @@ fn no_campaign_call_enters_an_inbound_metric() {
     let row = centre.get("/v1/tenants/1/campaigns/4/rows/1");
     assert!(row["attempts"][0]["detail"].as_str().is_some_and(|detail| detail.starts_with("No agent was available")), "{row}");
     let what_if = send(&centre, "what-if", &json!({}));
-    assert!(what_if["detail"].as_str().is_some_and(|detail| detail.contains("finish 1 contacts")), "{what_if}");
+    assert!(what_if["detail"].as_str().is_some_and(|detail| detail.contains("finished 1 contacts")), "{what_if}");
 
     let Centre { node, site } = centre;
     node.kill();

@@ -121,6 +121,12 @@ impl PartKind {
             return List { elements: elements(&defaults).to_vec(), spelled_out: vec![(pointer.to_owned(), defaults)] };
         }
         let mut list = List { elements: written.map(elements).unwrap_or_default().to_vec(), spelled_out: Vec::new() };
+        if self == Self::DeskQueue {
+            // The released schema of these elements is closed, so a later key stays in the text, unseen and unchanged.
+            for queue in list.elements.iter_mut().filter_map(Value::as_object_mut) {
+                queue.remove("mail_answer_within");
+            }
+        }
         if self == Self::RoutingRule {
             let mut taken: BTreeSet<String> = list.elements.iter().map(|rule| self.name_of(rule).to_owned()).collect();
             for (at, rule) in list.elements.iter_mut().enumerate().filter(|(_, rule)| rule["name"].is_null()) {

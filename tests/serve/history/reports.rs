@@ -75,7 +75,7 @@ async fn a_wait_can_count_only_opening_hours() {
     soon("end", desk.end(&claim.claim)).await;
     for report in ["queues", "channels", "stays"] {
         let minutes = |more| number(&get(&server.base(), &format!("reports/{report}?{ALWAYS}{more}"))["total"]["asa_s"]) / 60.0;
-        assert_eq!([minutes("").round(), minutes("&opening_hours=true").round()], [45.0 * 60.0 + 10.0, 10.0], "{report}");
+        assert_eq!(["", "&opening_hours=true"].map(|more| minutes(more).round() as u64), [45 * 60 + 10, 10], "{report}");
     }
     server.drain().await.expect("drained");
 }

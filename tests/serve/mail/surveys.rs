@@ -41,6 +41,12 @@ async fn a_customer_rates_a_thread_through_its_link() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_e_mail_is_held_to_its_own_target() {
     let shop = answered_and_ended("").await;
+    let mut queue = get(&shop.node.base(), "policy/desk-queues/support");
+    assert_eq!(queue.get("mail_answer_within"), None, "the released schema is closed");
+    queue["en"] = json!("Help");
+    let path = "/v1/tenants/1/policy/desk-queues/support";
+    let written = shop.node.admin_request("PUT", path, super::Site::ADMIN, "application/json", &queue.to_string());
+    assert_eq!(written.status, 200, "{}", written.text);
     for report in ["queues", "stays"] {
         let within =
             |more: &str| get(&shop.node.base(), &format!("reports/{report}?{ALWAYS}{more}"))["total"]["answered_within"].take();

@@ -10,7 +10,7 @@ import { t } from "./messages";
 
 export type Step = Schemas["QueueStep"];
 export type Queue = Omit<Schemas["QueueDefinition"], "name"> & { name: string };
-export type DeskQueue = Omit<Schemas["DeskQueueDefinition"], "name"> & { name: string };
+export type DeskQueue = Omit<Schemas["DeskQueueDefinition"], "name"> & { name: string; mail_answer_within?: string };
 
 export interface Schedule {
   name: string;

@@ -146,7 +146,6 @@ fn desk_queue() -> Vec<Field> {
         optional("wrap_up", dispositions, "Its dispositions, in place of the tenant's."),
         optional("answer_within", Form::Duration, "The service level's threshold, such as `20s`."),
         optional("answer_percent", Form::Integer(1..=100), "The service level's target."),
-        optional("mail_answer_within", Form::Duration, "Replaces `answer_within` for e-mail, such as `4h`."),
     ]
 }
 
