@@ -200,13 +200,14 @@ pub(crate) fn shorten_retention(tenant: &mut Tenant, _: u32, _: u32) -> Checked<
             transcripts.insert(&text.conversation, tenant.transcript(&text.conversation)?);
         }
         let (age_ms, is_shown) = (now_ms + HORIZON_MS - text.kept_until_ms, transcripts[&text.conversation].contains(&text.word));
-        Check::Settings.require(age_ms == days * DAY_MS || is_shown == (age_ms < days * DAY_MS), || {
-            format!("messages are kept for {days} days; {} is {age_ms} ms old, and shown: {is_shown}", text.word)
-        })?;
         // A task keeps its attributes, and so its note, for those days from its end.
         let is_in_task = ledger.contacts.iter().filter(|task| task.conversation == text.conversation).any(|task| {
             Channel::of(task.customer) == Channel::Task && task.ended_ms.is_none_or(|ended_ms| now_ms <= ended_ms + days * DAY_MS)
         });
+        let is_right = if age_ms < days * DAY_MS { is_shown } else { !is_shown || is_in_task || age_ms == days * DAY_MS };
+        Check::Settings.require(is_right, || {
+            format!("messages are kept for {days} days; {} is {age_ms} ms old, and shown: {is_shown}", text.word)
+        })?;
         expired.extend((!is_shown).then_some((place, is_in_task)));
     }
     let mut gone = expired.iter().rev().filter(|(_, is_in_task)| !is_in_task).take(4);
