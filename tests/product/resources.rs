@@ -194,6 +194,8 @@ pub(crate) fn shorten_retention(tenant: &mut Tenant, _: u32, _: u32) -> Checked<
     let (path, long) = (tenant.setup.path(Resource::Retention), RETENTION_DAYS);
     let settings = json!({ "messages_days": days, "files_days": long, "keys_days": long, "records_days": long });
     tenant.admin("PUT", &path, json!({ "settings": settings }))?;
+    // The history tells when a task ended.
+    tenant.site.get_current(ADMIN, &tenant.path("history?max=1"))?;
     let (mut transcripts, mut expired) = (BTreeMap::new(), Vec::new());
     for (place, text) in ledger.texts.iter().enumerate().filter(|(_, text)| text.is_kept(now_ms) && !text.conversation.is_empty()) {
         if !transcripts.contains_key(&text.conversation) {
@@ -206,7 +208,10 @@ pub(crate) fn shorten_retention(tenant: &mut Tenant, _: u32, _: u32) -> Checked<
         });
         let is_right = if age_ms < days * DAY_MS { is_shown } else { !is_shown || is_in_task || age_ms == days * DAY_MS };
         Check::Settings.require(is_right, || {
-            format!("messages are kept for {days} days; {} is {age_ms} ms old, and shown: {is_shown}", text.word)
+            let (word, transcript) = (&text.word, &transcripts[&text.conversation]);
+            format!(
+                "messages are kept for {days} days; at {now_ms}, {word} is {age_ms} ms old, and shown: {is_shown}: {transcript}"
+            )
         })?;
         expired.extend((!is_shown).then_some((place, is_in_task)));
     }
