@@ -194,8 +194,6 @@ pub(crate) fn shorten_retention(tenant: &mut Tenant, _: u32, _: u32) -> Checked<
     let (path, long) = (tenant.setup.path(Resource::Retention), RETENTION_DAYS);
     let settings = json!({ "messages_days": days, "files_days": long, "keys_days": long, "records_days": long });
     tenant.admin("PUT", &path, json!({ "settings": settings }))?;
-    // The history tells when a task ended.
-    tenant.site.get_current(ADMIN, &tenant.path("history?max=1"))?;
     let (mut transcripts, mut expired) = (BTreeMap::new(), Vec::new());
     for (place, text) in ledger.texts.iter().enumerate().filter(|(_, text)| text.is_kept(now_ms) && !text.conversation.is_empty()) {
         if !transcripts.contains_key(&text.conversation) {

@@ -52,7 +52,7 @@ export default function Reports(): VNode {
 
   function content(): VNode {
     const shared = { catalog, turn };
-    if (tab === "overdue") return <Overdue filter={{ queue, channel, agent }} {...shared} />;
+    if (tab === "overdue") return <Overdue filter={{ queue, channel, assignee: agent }} {...shared} />;
     if (tab === "tickets") return <Tickets filter={{ queue, agent }} {...shared} />;
     if (!(daysOf(fields) >= 1) || from < "1970") return <Notice>{t("bad-period")}</Notice>;
     const interval = INTERVALS.find((one) => one === fields.interval);

@@ -31,8 +31,17 @@ interface ListProps {
 
 const readable = (...path: string[]): string | undefined => (may("read_transcripts") ? hrefOf(path) : undefined);
 
+/** The open tickets, and those of them that the filter keeps. */
+function useTickets(filter: Query, turn: number): { data?: Schemas["Orders"]; error?: unknown; tickets: Order[] } {
+  const { data, error } = useLoad(() => ok(staff.GET("/v1/tenants/{tenant}/orders", { params: { path: inTenant(), query: { max: TICKETS_MAX, names: true } } })), [turn]);
+  const tickets = data?.orders.filter(({ queue, seat }) => (!filter.queue || queue === filter.queue) && (!filter.agent || seat === filter.agent)) ?? [];
+  return { data, error, tickets };
+}
+
 export function Overdue({ filter, catalog, turn }: ListProps): VNode {
   const { data, error } = useLoad(() => readReport("overdue", { ...filter, names: "true" }), [JSON.stringify(filter), turn]);
+  const tickets = useTickets({ queue: filter.queue, agent: filter.assignee }, turn).tickets;
+  const late = tickets.filter(({ stage }) => stage === "late").length;
   const [rows, pager] = usePage(data?.rows ?? []);
   if (!data) return error ? <Problem error={error} /> : <Loading />;
   const total = numberIn(data.total, "contacts") ?? 0;
@@ -41,7 +50,7 @@ export function Overdue({ filter, catalog, turn }: ListProps): VNode {
     { label: t("customer"), cell: (row) => linked(visibleName(row.customer_name) || t("contact-numbered", { id: text(row, "contact") }), readable("live", text(row, "conversation"))) },
     { label: t("queue"), cell: (row) => <bdi>{queueName(catalog, text(row, "queue"))}</bdi> },
     { label: t("channel"), cell: (row) => <bdi>{visibleName(row.channel) || UNKNOWN}</bdi> },
-    { label: t("agent"), cell: (row) => <bdi>{row.agent ? agentName(text(row, "agent_name"), text(row, "agent")) : UNKNOWN}</bdi> },
+    { label: t("agent"), cell: (row) => <bdi>{row.assignee ? agentName(text(row, "assignee_name"), text(row, "assignee")) : t("unassigned")}</bdi> },
     { label: t("state"), cell: (row) => <Badge>{t(`overdue-${text(row, "state")}`)}</Badge> },
     { label: t("awaits"), cell: (row) => t(`awaits-${text(row, "awaits")}`) },
     { label: t("since"), cell: (row) => (row.unanswered_since ? <time>{dateTime(Date.parse(text(row, "unanswered_since")))}</time> : UNKNOWN) },
@@ -50,6 +59,7 @@ export function Overdue({ filter, catalog, turn }: ListProps): VNode {
   return (
     <>
       {!data.current && <Notice>{t("history-behind")}</Notice>}
+      {late > 0 && <Notice><a href={hrefOf(["reports", "tickets"])}>{t("late-tickets", { count: late })}</a></Notice>}
       {total === 0 ? <Card><Empty icon={CircleCheck} title={t("no-overdue")}>{t("overdue-note")}</Empty></Card> : (
         <Card title={t("overdue-count", { count: total })} lead={t("overdue-note")} actions={<Export route="overdue" query={filter} />}>
           <Table id="overdue" caption={t("by-overdue")} columns={columns} rows={rows} />
@@ -62,8 +72,7 @@ export function Overdue({ filter, catalog, turn }: ListProps): VNode {
 }
 
 export function Tickets({ filter, catalog, turn }: ListProps): VNode {
-  const { data, error } = useLoad(() => ok(staff.GET("/v1/tenants/{tenant}/orders", { params: { path: inTenant(), query: { max: TICKETS_MAX, names: true } } })), [turn]);
-  const tickets = data?.orders.filter(({ queue, seat }) => (!filter.queue || queue === filter.queue) && (!filter.agent || seat === filter.agent)) ?? [];
+  const { data, error, tickets } = useTickets(filter, turn);
   const [rows, pager] = usePage(tickets);
   const seats = rows.map(({ seat }) => seat);
   const names = useLoad(() => agentNames(seats), [seats.join()]).data;

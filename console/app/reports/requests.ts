@@ -10,7 +10,7 @@ import { type Interval, nextStart, type Report, type Timeline, timelineOf } from
 
 export type Route = "queues" | "agents" | "channels" | "responses" | "stays" | "tags" | "overdue" | "contacts";
 export type Format = "csv" | "xlsx";
-export type Query = Partial<Record<"from" | "to" | "queue" | "channel" | "agent" | "interval" | "names" | "opening_hours", string>>;
+export type Query = Partial<Record<"from" | "to" | "queue" | "channel" | "agent" | "assignee" | "interval" | "names" | "opening_hours", string>>;
 
 const FIVE_MINUTES_MS = 300_000;
 const HOUR_MS = 3_600_000;

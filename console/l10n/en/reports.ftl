@@ -92,6 +92,10 @@ overdue-count = { $count ->
    *[other] { $count } customers are overdue for a reply
   }
 overdue-note = Open contacts that have waited too long for a reply, longest first. Only opening hours count.
+late-tickets = { $count ->
+    [one] One ticket is past its deadline
+   *[other] { $count } tickets are past their deadlines
+  }
 no-overdue = No reply is overdue
 overdue-waiting = Waiting
 overdue-active = In service

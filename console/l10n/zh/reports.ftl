@@ -89,6 +89,7 @@ responses-note = 进行中的会话也计入。时长只统计已获回复的会
 stays-note = 每次进入技能组都单独计入该技能组，并有各自的等待时长，适合评估承接转接的团队。
 overdue-count = { $count } 位客户超时未获回复
 overdue-note = 等待回复过久的会话，最久的排在最前。只计算服务时间。
+late-tickets = { $count } 个工单已超过截止时间
 no-overdue = 没有超时未回复的会话
 overdue-waiting = 排队中
 overdue-active = 接待中

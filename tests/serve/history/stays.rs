@@ -13,6 +13,7 @@ use tidegate_model::{SeatId, TenantId};
 on_both!(
     a_transferred_contact_counts_for_both_queues,
     a_waiting_contact_follows_its_renamed_queue,
+    an_overdue_contact_names_who_must_answer_it_now,
     a_conversation_of_three_days_is_timed_in_clock_and_opening_hours,
     an_undone_end_is_overdue_again_and_only_an_ignored_follow_up_is_unanswered
 );
@@ -293,5 +294,25 @@ async fn a_waiting_contact_follows_its_renamed_queue(centre: Centre) {
     assert_eq!(get(base, "reports/overdue?within_s=0&queue=level2")["total"]["contacts"], 1);
     assert_eq!(get(base, &format!("reports/contacts?{ALWAYS}"))["rows"][0]["queue"], "level2");
     assert_eq!(get(base, &format!("reports/stays?{ALWAYS}&queue=level2"))["total"]["open"], 1);
+    server.drain().await.expect("drained");
+}
+
+async fn an_overdue_contact_names_who_must_answer_it_now(centre: Centre) {
+    centre.site.edit("policy.toml", "[[queue]]\nname = \"sales\"", "[[queue]]\nname = 'sales'\nasync = true");
+    let server = centre.start_at("2026-11-03T10:00:00Z").await;
+    let (base, mut desk) = (&server.base(), lin(&server).await);
+    let overdue = |filter: &str| get(base, &format!("reports/overdue?within_s=0{filter}"))["rows"].clone();
+    let people = || fields(&overdue("")[0], ["agent_name", "assignee", "assignee_name"]);
+    let mut page = customer(base).await;
+    soon("begin", page.begin(&Begin::default())).await;
+    soon("a message", page.send_text("Where is my order?")).await;
+    let claim = take(&mut desk).await;
+    assert_eq!(people(), json!(["Lin", "1", "Lin"]));
+    assert_eq!(overdue("&assignee=1")[0]["contact"], "1");
+    assert_eq!(overdue("&assignee=2"), json!([]));
+
+    soon("transfer", desk.transfer_to_queue(&claim.claim, "sales")).await;
+    assert_eq!(people(), json!(["Lin", null, null]));
+    assert_eq!(overdue("&assignee=1"), json!([]));
     server.drain().await.expect("drained");
 }

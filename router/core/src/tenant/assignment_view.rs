@@ -179,7 +179,7 @@ impl Tenant {
         found.is_some_and(|c| self.team_queues_of(seat).contains(&c.queue_name))
     }
 
-    /// Up to `max` written contacts that are next in line in asynchronous queues, and that this signed-in agent has the skills for.
+    /// Up to `max` written contacts and tickets that are next in line in asynchronous queues, and that this signed-in agent has the skills for.
     /// Each comes with the start of its wait, the earliest first. O(lanes × `max`).
     pub fn unassigned_for(&self, seat: SeatId, max: usize) -> Vec<(Timestamp, ContactStatus)> {
         let agent = self.seat_slot(seat).and_then(|slot| self.seats.get(slot)).filter(|agent| agent.market != NOWHERE);
@@ -195,7 +195,7 @@ impl Tenant {
         let tickets = lanes.flat_map(|lane| self.market.lane_tickets(lane).take(max));
         let mut found: Vec<_> = tickets
             .map(|ticket| self.ticket_owner[ticket.0 as usize])
-            .filter(|slot| !self.is_call(*slot) && !self.is_order(*slot))
+            .filter(|slot| !self.is_call(*slot))
             .filter_map(|slot| self.conversations.get(slot).map(|c| (c.requested_at, c.contact, slot)))
             .collect();
         found.sort_unstable();

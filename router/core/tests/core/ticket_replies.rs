@@ -204,3 +204,19 @@ fn a_late_ticket_returns_every_day_unless_it_is_snoozed() {
         assert_eq!(floor.state(ticket), (expected, 2));
     }
 }
+
+#[test]
+fn a_ticket_without_an_agent_is_listed_as_unassigned_and_can_be_picked() {
+    let mut floor = Floor::help_desk(&policy(), 1);
+    floor.write(1);
+    let claim = floor.accept(1);
+    floor.seat(1, SeatAct::Order { claim, kind: ReasonName::of("refund"), urgent: false, note: b"38 back" });
+    let ticket = floor.tenant.orders()[0].conversation;
+    let listed: Vec<_> = floor.tenant.unassigned_for(SeatId(1), 10).iter().map(|(_, status)| status.conversation()).collect();
+    assert_eq!(listed, [ticket]);
+    floor.seat(1, SeatAct::Pause { reason: ReasonName::NONE });
+    floor.reply(1, claim);
+    floor.seat(1, SeatAct::End { claim });
+    floor.seat(1, SeatAct::Pick { conversation: ticket });
+    assert_eq!(floor.state(ticket.0), (Active, 1));
+}

@@ -172,13 +172,20 @@ impl NodeHandle {
             items.splice(..0, earlier.iter().cloned());
             items.truncate(page.max);
         }
-        for item in items.iter_mut().filter(|item| item.item.has_body()) {
-            if item.at >= archive.expired_before(page.tenant, &item.item) {
+        let mut ended_at = None;
+        for item in items.iter_mut().rev() {
+            if matches!(item.item, Item::Ended { .. } | Item::Began { .. }) {
+                ended_at = Some(item.at);
+            }
+            // A task's data ages from its contact's end.
+            let is_task_data = matches!(item.item, Item::TaskData { .. });
+            let since = ended_at.filter(|_| is_task_data).unwrap_or(item.at);
+            if !item.item.has_body() || since >= archive.expired_before(page.tenant, &item.item) {
                 continue;
             }
             item.body = Arc::from(ERASED);
-            // It ages from its contact's end, which the history knows.
-            if matches!(item.item, Item::TaskData { .. }) {
+            // The history knows of an end beyond this page.
+            if is_task_data && ended_at.is_none() {
                 let kept = self.archived(Page { after: item.n - 1, max: 1, ..page }).await?.pop();
                 if let Some(kept) = kept.filter(|kept| (kept.n, kept.at) == (item.n, item.at)) {
                     item.body = kept.body;

@@ -7,17 +7,18 @@ use crate::http::history::with_filters;
 use crate::http::op::{Declare, Op, get};
 use crate::http::reply_limits::ReplyLimits;
 use crate::http::request::Asked;
-use crate::http::shape;
 use crate::http::summaries::{self, Summary};
+use crate::http::{checks, shape};
 use axum::extract::Path;
 use axum::response::Response;
 use std::collections::HashMap;
 use std::ops::Range;
 use std::sync::Arc;
+use tidegate_core::tenant::ContactState;
 use tidegate_history::internal::{OpeningHours, Story, Tags, contact_stories, open_stories};
 use tidegate_history::{History, Subject};
 use tidegate_http::Problem;
-use tidegate_model::{ConversationId, Timestamp};
+use tidegate_model::{ConversationId, SeatId, TenantId, Timestamp};
 use tidegate_store::auth::Permission;
 use utoipa::openapi::{RefOr, Schema};
 
@@ -25,6 +26,11 @@ use utoipa::openapi::{RefOr, Schema};
 const EXPORT_MAX: usize = 100_000;
 /// Rows of the overdue list.
 const OVERDUE_MAX: usize = 10_000;
+/// Conversations that one query of the router looks up.
+const LOOKED_UP_MAX: usize = 1_000;
+
+/// Who must answer each conversation now.
+type Assignees = HashMap<ConversationId, SeatId>;
 
 /// The columns that say which contact a row is about.
 fn identity() -> Columns<Story> {
@@ -96,7 +102,15 @@ fn export_columns(hours: &Arc<OpeningHours>, with_tags: bool) -> Columns<Story> 
     with_duration(columns, hours, ("own_pending", "This contact's finished pending time"), |s| Some(s.timeline.pending.clone()))
 }
 
-fn overdue_columns(hours: &Arc<OpeningHours>, now: Timestamp, named: HashMap<ConversationId, Summary>) -> Columns<Story> {
+fn overdue_columns(
+    hours: &Arc<OpeningHours>,
+    now: Timestamp,
+    named: HashMap<ConversationId, Summary>,
+    assignees: Assignees,
+) -> Columns<Story> {
+    let assignees = Arc::new(assignees);
+    let assignee = move |s: &Story| assignees.get(&s.contact.conversation).copied();
+    let named_assignee = assignee.clone();
     let columns = identity()
         .text("state", "`waiting`, `active` or `snoozed`.", |s, _| {
             let unsnoozed = if s.contact.is_waiting() { "waiting" } else { "active" };
@@ -108,11 +122,36 @@ fn overdue_columns(hours: &Arc<OpeningHours>, now: Timestamp, named: HashMap<Con
         .text("unanswered_since", "Its request, its oldest unanswered message, or its return to a queue.", |s, r| {
             Some(r.text(s.timeline.waits_since()?))
         });
-    with_duration(columns, hours, ("unanswered", "The time since then"), move |s| Some(Vec::from_iter(owed(s, now)))).text(
-        "customer_name",
-        "With `names`: the customer's name, or else their address or number.",
-        move |s, _| named.get(&s.contact.conversation)?.customer_name.clone(),
-    )
+    with_duration(columns, hours, ("unanswered", "The time since then"), move |s| Some(Vec::from_iter(owed(s, now))))
+        .text("customer_name", "With `names`: the customer's name, or else their address or number.", move |s, _| {
+            named.get(&s.contact.conversation)?.customer_name.clone()
+        })
+        .text("assignee", "Who serves or keeps it now, as a decimal string; null if it waits for anyone.", move |s, _| {
+            Some(assignee(s)?.0.to_string())
+        })
+        .text("assignee_name", "Their name.", move |s, r| r.context.agent(named_assignee(s)?, now))
+}
+
+/// The history knows who accepted a contact last. Only the router knows to whom it was given since.
+async fn assignees(asked: &Asked, tenant: TenantId, stories: &[Story]) -> Result<Assignees, Problem> {
+    let mut all = Assignees::new();
+    for stories in stories.chunks(LOOKED_UP_MAX) {
+        let wanted: Vec<_> = stories.iter().map(|story| (story.contact.conversation, story.contact.agent)).collect();
+        let found = asked.api.node(tenant).query(tenant, move |machine| {
+            let responsible = |(conversation, last): (ConversationId, SeatId)| {
+                let status = machine.contact_status(conversation)?;
+                let seat = match status.state() {
+                    ContactState::Active => status.assignee().unwrap_or(last),
+                    ContactState::Pending | ContactState::Snoozed | ContactState::Reserved => status.assignee()?,
+                    _ => return None,
+                };
+                (!seat.is_none()).then_some((conversation, seat))
+            };
+            wanted.into_iter().filter_map(responsible).collect::<Vec<_>>()
+        });
+        all.extend(found.await.map_err(|error| Problem::of_port(&error))?);
+    }
+    Ok(all)
 }
 
 fn owed(story: &Story, now: Timestamp) -> Option<Range<Timestamp>> {
@@ -141,6 +180,7 @@ pub(super) fn operations() -> [Op; 2] {
         .query("queue", shape::any_text(), "Only this queue.")
         .query("channel", shape::any_text(), "Only the account of this name or number, or those of this kind, such as `email`.")
         .query("agent", shape::pattern(shape::decimal(u64::MAX)), "Only contacts that this seat's agent had last.")
+        .query("assignee", shape::pattern(shape::decimal(u64::MAX)), "Only contacts that this seat's agent serves or keeps now.")
         .query("names", shape::switch(), "Name the customers of the first 200 rows, if the token may read transcripts.")
         .problems(&["unknown-parameter", "bad-parameter", "history-unavailable", "busy", "closed"]);
     let overdue = with_acceptable_wait(
@@ -150,7 +190,7 @@ pub(super) fn operations() -> [Op; 2] {
     let hours = Arc::new(OpeningHours::default());
     [
         with_formats(with_filters(export), schema(&export_columns(&hours, true))),
-        with_formats(overdue, schema(&overdue_columns(&hours, Timestamp(0), HashMap::new()))),
+        with_formats(overdue, schema(&overdue_columns(&hours, Timestamp(0), HashMap::new(), Assignees::new()))),
     ]
 }
 
@@ -167,11 +207,12 @@ async fn export(Path(tenant): Path<String>, asked: Asked) -> Result<Response, Pr
 }
 
 async fn overdue(Path(tenant): Path<String>, asked: Asked) -> Result<Response, Problem> {
-    let known = ["zone", "queue", "channel", "agent", "within_s", "format", "names"];
+    let known = ["zone", "queue", "channel", "agent", "assignee", "within_s", "format", "names"];
     let request = Request::read(&asked, &tenant, &known, Subject::Queues).await?;
     let (tenant, now, hours) = (request.tenant, request.now, Arc::new(request.hours(&asked).await?));
     let limits = ReplyLimits::read(&asked.api, tenant).await?;
     let with_names = asked.query(&known)?.switch("names")? && asked.api.shows_attributes(&asked.headers);
+    let assignee = asked.query(&known)?.value("assignee").map(|text| checks::id("assignee", text).map(SeatId)).transpose()?;
     let find = move |history: &History| {
         let mut late = Vec::new();
         open_stories(history, tenant, &request.wanted, |story| {
@@ -184,11 +225,13 @@ async fn overdue(Path(tenant): Path<String>, asked: Asked) -> Result<Response, P
         late.sort_by_key(|story| (story.timeline.waits_since(), story.contact.id));
         Ok((late, request, hours))
     };
-    let (late, request, hours) = asked.api.read_history(tenant, find).await?;
+    let (mut late, request, hours) = asked.api.read_history(tenant, find).await?;
+    let assignees = assignees(&asked, tenant, &late).await?;
+    late.retain(|story| assignee.is_none() || assignees.get(&story.contact.conversation).copied() == assignee);
     let wanted: Vec<_> = late.iter().filter(|_| with_names).map(|story| story.contact.conversation).collect();
     let named = summaries::read(&asked.api, tenant, wanted).await;
     let answer = move |_: &History| {
-        let columns = overdue_columns(&hours, now, named);
+        let columns = overdue_columns(&hours, now, named, assignees);
         let rows: Vec<_> = late.iter().take(OVERDUE_MAX).map(|story| columns.row(story, &request)).collect();
         Ok(respond(&request, "overdue", &columns, &rows, late.len()))
     };
