@@ -2062,6 +2062,7 @@ overdue-active = 接待中
 overdue-snoozed = 暂缓
 awaits = 等待
 awaits-first_response = 首次响应
+awaits-ticket = 工单中的回复
 awaits-next_response = 后续响应
 since = 开始等待
 waited-open = 已等待

@@ -191,6 +191,13 @@ impl<'a> Chat<'a> {
         self.notes.iter().any(|(_, note)| matches!(note, ChatNote::Seen { n } if *n >= reply))
     }
 
+    /// Whether an agent has replied since the last contact ended, which only a ticket can do.
+    pub(crate) fn has_reply_after_end(&self) -> bool {
+        let last_reply = self.replies().next_back().map_or(0, |(_, reply)| reply.n);
+        let last_change = self.items.iter().rfind(|item| matches!(item.item, Item::Began { .. } | Item::Ended { .. }));
+        last_change.is_some_and(|last| matches!(last.item, Item::Ended { .. }) && last.n < last_reply)
+    }
+
     pub(crate) fn is_open(&self) -> bool {
         is_open(&self.items)
     }

@@ -109,7 +109,9 @@ impl Mailbox {
                 Err(_) => return Ok(false),
             }
         }
-        if !chat.is_open() {
+        // Routing gives the answer to that ticket, or else to its agent.
+        let answers_ticket = chat.has_reply_after_end();
+        if !chat.is_open() && !answers_ticket {
             let preferred = chat.replies().next_back().map(|(seat, _)| seat).unwrap_or_default();
             let begin = |queue| {
                 let request = ContactRequest { queue, preferred, ..ContactRequest::default() };
@@ -133,6 +135,12 @@ impl Mailbox {
         }
         for (at, facts) in files.iter().enumerate() {
             taken(self.log_in_chat(chat, key, &format!("file {at}"), InboundAct::File { file: facts.as_ref(), late_s: 0 }).await?)?;
+        }
+        if answers_ticket {
+            // The ticket may have ended, and the queue be closed or full.
+            self.host.ports.ingress.catch_up(tenant).await?;
+            let newer = self.host.transcript(tenant, conversation, chat.items.last().map_or(0, |last| last.n)).await?;
+            return Ok(!newer.iter().any(|item| matches!(item.item, Item::Ended { exit: Exit::Refused(_) })));
         }
         Ok(true)
     }

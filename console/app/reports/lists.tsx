@@ -52,7 +52,7 @@ export function Overdue({ filter, catalog, turn }: ListProps): VNode {
     { label: t("channel"), cell: (row) => <bdi>{visibleName(row.channel) || UNKNOWN}</bdi> },
     { label: t("agent"), cell: (row) => <bdi>{row.assignee ? agentName(text(row, "assignee_name"), text(row, "assignee")) : t("unassigned")}</bdi> },
     { label: t("state"), cell: (row) => <Badge>{t(`overdue-${text(row, "state")}`)}</Badge> },
-    { label: t("awaits"), cell: (row) => t(`awaits-${text(row, "awaits")}`) },
+    { label: t("awaits"), cell: (row) => t(row.ticket_due ? "awaits-ticket" : `awaits-${text(row, "awaits")}`) },
     { label: t("since"), cell: (row) => (row.unanswered_since ? <time>{dateTime(Date.parse(text(row, "unanswered_since")))}</time> : UNKNOWN) },
     { label: t("waited-open"), number: true, cell: (row) => <b>{seconds(numberIn(row, "unanswered_open_s"))}</b> },
   ];

@@ -102,6 +102,7 @@ overdue-active = In service
 overdue-snoozed = Snoozed
 awaits = Waits for
 awaits-first_response = The first response
+awaits-ticket = A reply in a ticket
 awaits-next_response = The next response
 since = Since
 waited-open = Waited

@@ -101,7 +101,7 @@ pub(crate) fn changes_of(step: &Step<'_>, mut take: impl FnMut(Change)) {
                     take(at, What::Began { conversation, contact, account, customer });
                 }
                 let entry = item.has_body().then(|| (step.entry)(seq)).flatten();
-                let body = entry.map(|entry| body_of(entry, item.is_file())).unwrap_or_default().into();
+                let body = entry.map(|entry| body_of(entry, &item)).unwrap_or_default().into();
                 take(at, What::Item { conversation, n, item, body });
                 continue;
             }

@@ -255,7 +255,7 @@ fn stories(
     })
 }
 
-/// Gives `take` the open contacts that meet the query's filters, whenever they began, without tickets. One whose last agent was
+/// Gives `take` the open contacts and tickets that meet the query's filters, whenever they began. One whose last agent was
 /// removed has no agent. Blocking.
 ///
 /// # Errors
@@ -264,7 +264,7 @@ pub fn open_stories(history: &History, tenant: TenantId, query: &ReportQuery, mu
     let labels = history.labels(tenant)?;
     history.read(|db| {
         let wanted = query.filtered(tenant, ACCEPTED);
-        let sql = format!("SELECT {} FROM contact WHERE {} AND ended_ms IS NULL AND ticket_due_ms IS NULL", *CONTACT, wanted.sql);
+        let sql = format!("SELECT {} FROM contact WHERE {} AND ended_ms IS NULL", *CONTACT, wanted.sql);
         for contacts in db.all(&sql, wanted.params, Contact::read)?.chunks(BATCH) {
             for link in with_items(db, tenant, contacts.to_vec())? {
                 let mut story = history.story(db, tenant, &labels, vec![link])?;

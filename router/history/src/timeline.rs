@@ -91,7 +91,9 @@ impl Timeline {
     ) -> Self {
         let (mut line, bounced) = (Self::default(), bounced(items, later));
         let (mut is_call, mut has_written, mut is_with_ai, mut pending_since) = (contact.is_call, false, false, None);
-        let is_inbound = contact.direction == Direction::Inbound;
+        // A ticket has its own deadline. Its customer waits for a reply only after they have written in it.
+        let is_ticket = contact.ticket.is_some();
+        let is_inbound = contact.direction == Direction::Inbound && !is_ticket;
         let began_at = items.first().map(|item| item.at);
         let mut has_last_reply_bounced = false;
         // An agent who undoes an end has answered nobody. A bounce or a third party begins a contact for a reason of its own.
@@ -189,6 +191,7 @@ impl Timeline {
             }
         }
         line.is_pending = pending_since.is_some();
+        line.queued_at.take_if(|_| is_ticket);
         line.has_given_up = contact.exit == Some(Exit::CustomerLeft) && !has_agent && line.unanswered_since.is_some();
         // A task begins with its data, and its work is done in another system.
         let is_task =

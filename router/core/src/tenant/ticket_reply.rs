@@ -39,12 +39,18 @@ impl Tenant {
     /// Delivers a ticket's reply.
     pub(super) fn reply_from_ticket(&mut self, ticket: u32, item: Item) {
         let Some(slot) = self.ticket_recipient(ticket) else { return };
+        let had_last_word = self.ticket_with_last_word(slot) == Some(ticket);
         self.take_last_word(slot);
         self.item(slot, item);
         self.dirty_conversations.mark(slot);
         let Some(c) = self.conversations.get_mut(slot) else { return };
         c.last_event_at = self.at;
-        self.ticket_replies.insert(ticket, TicketReply { n: c.n, is_last_word: true });
+        let n = c.n;
+        // An open contact got the customer's newest message too, and must not go on owing the same answer.
+        if had_last_word && c.owner != Owner::Nobody && !c.dialogue.is_answered {
+            self.customer_answered(slot, n);
+        }
+        self.ticket_replies.insert(ticket, TicketReply { n, is_last_word: true });
         self.rearm(slot);
     }
 

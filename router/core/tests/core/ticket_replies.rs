@@ -220,3 +220,20 @@ fn a_ticket_without_an_agent_is_listed_as_unassigned_and_can_be_picked() {
     floor.seat(1, SeatAct::Pick { conversation: ticket });
     assert_eq!(floor.state(ticket.0), (Active, 1));
 }
+
+#[test]
+fn one_message_is_owed_one_answer() {
+    let is_owed = |floor: &Floor, id| floor.tenant.contact_status(ConversationId(id)).is_some_and(|status| status.is_answer_owed());
+    let (mut floor, ticket, claim) = chat_ticket();
+    floor.reply(2, claim);
+    floor.begin(1);
+    floor.write(1);
+    assert_eq!((is_owed(&floor, 1), is_owed(&floor, ticket)), (true, false), "a new chat is another matter");
+
+    floor.reply(2, claim);
+    assert!(is_owed(&floor, 1), "the ticket never had that message");
+    floor.write(1);
+    assert_eq!((is_owed(&floor, 1), is_owed(&floor, ticket)), (true, true));
+    floor.reply(2, claim);
+    assert_eq!((is_owed(&floor, 1), is_owed(&floor, ticket)), (false, false));
+}

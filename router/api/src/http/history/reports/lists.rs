@@ -126,10 +126,11 @@ fn overdue_columns(
         .text("customer_name", "With `names`: the customer's name, or else their address or number.", move |s, _| {
             named.get(&s.contact.conversation)?.customer_name.clone()
         })
-        .text("assignee", "Who serves or keeps it now, as a decimal string; null if it waits for anyone.", move |s, _| {
+        .text("assignee", "Who serves or keeps it now, as a decimal string; null if nobody does.", move |s, _| {
             Some(assignee(s)?.0.to_string())
         })
         .text("assignee_name", "Their name.", move |s, r| r.context.agent(named_assignee(s)?, now))
+        .text("ticket_due", "For a ticket whose customer has written: its deadline.", |s, r| Some(r.text(s.contact.ticket?.1)))
 }
 
 /// The history knows who accepted a contact last. Only the router knows to whom it was given since.
@@ -140,12 +141,8 @@ async fn assignees(asked: &Asked, tenant: TenantId, stories: &[Story]) -> Result
         let found = asked.api.node(tenant).query(tenant, move |machine| {
             let responsible = |(conversation, last): (ConversationId, SeatId)| {
                 let status = machine.contact_status(conversation)?;
-                let seat = match status.state() {
-                    ContactState::Active => status.assignee().unwrap_or(last),
-                    ContactState::Pending | ContactState::Snoozed | ContactState::Reserved => status.assignee()?,
-                    _ => return None,
-                };
-                (!seat.is_none()).then_some((conversation, seat))
+                let serving = Some(last).filter(|last| status.state() == ContactState::Active && !last.is_none());
+                Some((conversation, status.assignee().or(serving)?))
             };
             wanted.into_iter().filter_map(responsible).collect::<Vec<_>>()
         });
