@@ -15,11 +15,11 @@
 //! It refuses to know what the object does. A panic in `apply` poisons the front by name: the object may be torn, so it is
 //! never touched again, and every caller, waiting or later, gets [`FrontPoisoned`] with the panic's text.
 //!
-//! Progress, exactly. Pushing, and [`MatcherHandle::post`], are wait-free. Submitting for an answer is wait-free up to the
+//! Progress, exactly. Pushing, and [`MatcherHandle::post`], are lock-free. Submitting for an answer is lock-free up to the
 //! moment when the right is won; the winner then works at least its own and at most one batch per round, and stays for
 //! further rounds only while work is left and the next caller is not asleep. The decision itself is **not** lock-free:
-//! a combiner (or resident) suspended in its batch holds up every answer, until it runs on; so does a producer
-//! suspended inside its push, for the operations behind it. An answer future that was woken for the hand-over and is
+//! a combiner (or resident) suspended in its batch holds up every answer, until it runs on. For a router that
+//! no thread can stop, use `tidegate_core::embed::SharedRouter`. An answer future that was woken for the hand-over and is
 //! then neither polled nor dropped (a stopped executor, `mem::forget`) delays the rest until the next submission.
 //!
 //! ```
@@ -230,7 +230,7 @@ impl<S: Sequential + Send> MatcherHandle<S> {
     }
 
     /// Hands an operation in and leaves without ever combining: for threads that must not be drawn in. It is served by the
-    /// resident, or by whoever submits or waits next. Wait-free.
+    /// resident, or by whoever submits or waits next. Lock-free.
     ///
     /// # Errors
     ///

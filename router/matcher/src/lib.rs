@@ -1,7 +1,7 @@
 //! The matching algorithm: it picks the best agent for a contact, or the best contact for an agent.
 //!
-//! Use this crate if you have your own offers, timers and policies and need only the selection, or to share one router between
-//! threads. Most programs want `tidegate-core`, which builds those on top of this crate.
+//! Use this crate if you have your own offers, timers and policies and need only the selection. Most programs want `tidegate-core`,
+//! which builds those on top of this crate. Its `embed::SharedRouter` is the lock-free matcher.
 //!
 //! - [`market::Market`] holds waiting contacts (tickets) and agents (seats), and selects pairs. It is single-threaded and
 //!   deterministic, and needs only `alloc`.
@@ -46,6 +46,8 @@ extern crate std;
 mod compat;
 pub mod market;
 mod pages;
+#[cfg(target_has_atomic = "64")]
+mod replicated;
 pub mod room;
 
 /// Shared with other Tidegate crates only; not covered by the compatibility promise.
@@ -53,6 +55,8 @@ pub mod room;
 pub mod internal {
     pub use crate::market::scoring::Scoring;
     pub use crate::pages::{grow, release_zeroes, reserved};
+    #[cfg(target_has_atomic = "64")]
+    pub use crate::replicated::{Deterministic, Handle, LogPlant, share};
 }
 
 // The edges.

@@ -18,9 +18,9 @@ mod prefetch;
 pub(crate) mod doorbell;
 #[cfg(feature = "std")]
 pub(crate) mod epoch;
-#[cfg(feature = "std")]
+#[cfg(target_has_atomic = "64")]
 pub mod planted;
-#[cfg(feature = "std")]
+#[cfg(target_has_atomic = "64")]
 pub mod sync;
 #[cfg(feature = "std")]
 pub(crate) mod waiters;

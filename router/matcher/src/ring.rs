@@ -14,8 +14,8 @@
 //!
 //! | operation | guarantee | who can hold up whom |
 //! |---|---|---|
-//! | `mpsc` push | wait-free: at most three read-modify-writes and no loop | nobody |
-//! | `mpsc` pop | wait-free to answer; but values leave in ticket order | a producer suspended between its ticket and its publication hides the values behind it until it runs on |
+//! | `mpsc` push | lock-free: one compare-and-swap publishes it | nobody |
+//! | `mpsc` pop | wait-free | nobody; a suspended producer delays only the end of a closed ring |
 //! | `spsc` push, pop, batches | wait-free | nobody |
 //! | credit take, return | wait-free; a return while others wait for one wakes them first (lock-free) | nobody |
 //! | blocking forms | block by their nature | the other side |

@@ -12,6 +12,7 @@ mod edges_support;
 mod loom_credits;
 mod loom_fence;
 mod loom_front;
+mod loom_replicated;
 mod loom_reply;
 mod loom_ring;
 mod loom_spsc;

@@ -14,7 +14,7 @@ use super::sync::Ordering;
 pub enum Plant {
     /// MPSC ring: a slot is published without release.
     RingPublishRelaxed,
-    /// MPSC ring: tickets are taken without acquire-release, so a late producer can overtake the consumer's reading.
+    /// MPSC ring: a slot is claimed without acquire, so a late producer can overtake the consumer's reading.
     RingTicketRelaxed,
     /// MPSC ring: a refused push does not wake a consumer that waits for the end.
     RingSilentRefusal,
@@ -60,19 +60,19 @@ pub enum Plant {
 
 #[cfg(any(loom, shuttle))]
 std::thread_local! {
-    static ACTIVE: core::cell::Cell<Option<Plant>> = const { core::cell::Cell::new(None) };
+    static ACTIVE: core::cell::RefCell<Option<std::boxed::Box<dyn core::any::Any>>> = const { core::cell::RefCell::new(None) };
 }
 
 /// Runs `f` with one bug planted on this OS thread; it is pulled out again however `f` ends.
 #[cfg(any(loom, shuttle))]
-pub fn with<R>(plant: Plant, f: impl FnOnce() -> R) -> R {
+pub fn with<R>(plant: impl core::any::Any, f: impl FnOnce() -> R) -> R {
     struct Pull;
     impl Drop for Pull {
         fn drop(&mut self) {
             ACTIVE.set(None);
         }
     }
-    ACTIVE.set(Some(plant));
+    ACTIVE.set(Some(std::boxed::Box::new(plant)));
     let _pull = Pull;
     f()
 }
@@ -80,19 +80,19 @@ pub fn with<R>(plant: Plant, f: impl FnOnce() -> R) -> R {
 /// True when this bug is planted.
 #[cfg(any(loom, shuttle))]
 #[inline]
-pub(crate) fn planted(plant: Plant) -> bool {
-    ACTIVE.get() == Some(plant)
+pub(crate) fn planted<P: Copy + PartialEq + 'static>(plant: P) -> bool {
+    ACTIVE.with_borrow(|active| active.as_ref().and_then(|active| active.downcast_ref()) == Some(&plant))
 }
 
 /// True when this bug is planted: never, outside the checkers.
 #[cfg(not(any(loom, shuttle)))]
 #[inline(always)]
-pub(crate) const fn planted(_plant: Plant) -> bool {
+pub(crate) const fn planted(_plant: impl Copy) -> bool {
     false
 }
 
 /// `right`, or `Relaxed` when this bug is planted.
 #[inline(always)]
-pub(crate) fn order(right: Ordering, plant: Plant) -> Ordering {
+pub(crate) fn order(right: Ordering, plant: impl Copy + PartialEq + 'static) -> Ordering {
     if planted(plant) { Ordering::Relaxed } else { right }
 }

@@ -39,6 +39,7 @@ pub use {
 };
 
 /// Threads and parking: std's, loom's or shuttle's.
+#[cfg(feature = "std")]
 pub mod thread {
     #[cfg(loom)]
     pub use loom::thread::{JoinHandle, Thread, current, park, spawn, yield_now};
@@ -49,10 +50,10 @@ pub mod thread {
 }
 
 /// How often a waiting side looks again before it parks. Zero under the checkers, where spinning only adds schedules.
-#[cfg(any(loom, shuttle))]
+#[cfg(all(feature = "std", any(loom, shuttle)))]
 pub(crate) const SPINS: u32 = 0;
 /// How often a waiting side looks again before it parks: about a microsecond, ten hand-overs between two cores.
-#[cfg(not(any(loom, shuttle)))]
+#[cfg(all(feature = "std", not(any(loom, shuttle))))]
 pub(crate) const SPINS: u32 = 64;
 
 #[cfg(not(loom))]

@@ -1,14 +1,10 @@
-//! The many-to-one ring: wait-free producers, one consumer that takes in batches.
+//! The many-to-one ring: lock-free producers, one consumer that takes in batches.
 //!
-//! Shape after D. Vyukov's bounded queue (a sequence word in every slot), with one change: room is claimed before the
-//! ticket. A producer adds one to `count`; if that finds the ring full or closed it takes it back and gives the value
-//! back. Otherwise a slot is certain to be free for it, so its ticket is a plain `fetch_add` and there is no retry loop:
-//! a push is two read-modify-writes, three when refused.
+//! A producer first adds one to `count`; if that finds the ring full or closed it takes it back and gives the value back.
+//! Otherwise a slot is certain to be free. It claims one, writes the value, and publishes it by one compare-and-swap onto a
+//! list. That step also orders it, so a producer that stops anywhere keeps one slot and hides nobody's value.
 //!
-//! Why the slot of ticket `t` is free: `t + 1` tickets mean `t + 1` accepted additions, the last of which saw fewer than
-//! `capacity` values, so the consumer has released ticket `t - capacity`, and the slots are at least `capacity`. That
-//! last addition is our own or belongs to an earlier ticket; in either case its acquire of the consumer's subtraction
-//! reaches us through the acquire-release chain of `tail`.
+//! The consumer takes the whole list at once and reverses it. Values leave in the order in which they were published.
 //!
 //! The end: `CLOSED` is a bit of `count`, so each push is either before the close, and will be delivered, or after it,
 //! and gets its value back. The consumer is done when the bit stands and the count is zero; a refused producer's
@@ -23,7 +19,7 @@ use super::{Gauge, Measured};
 use super::{Pop, PushError, slots_for};
 use crate::primitive::doorbell::Doorbell;
 use crate::primitive::planted::{Plant, order, planted};
-use crate::primitive::sync::{Arc, AtomicU64, AtomicUsize, Ordering, SPINS, UnsafeCell};
+use crate::primitive::sync::{Arc, AtomicBool, AtomicU32, AtomicU64, AtomicUsize, Ordering, SPINS, UnsafeCell};
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 use core::mem::MaybeUninit;
@@ -32,6 +28,8 @@ use crossbeam_utils::CachePadded;
 
 /// Bit of `count`: no push after it is accepted.
 const CLOSED: u64 = 1 << 63;
+/// The end of a list of slots.
+const END: u32 = u32::MAX;
 
 /// A ring for `capacity` values (exactly; slots are rounded up to a power of two).
 ///
@@ -43,33 +41,34 @@ pub fn ring<T: Send>(capacity: usize) -> (Producer<T>, Consumer<T>) {
     (Producer { shared: shared.clone() }, Consumer { shared, cursor: Cursor::default() })
 }
 
-/// Where the consumer stands: its own, so that the position is never loaded from a shared line.
+/// The consumer's own state. Holding it shows that the caller is the one consumer.
 #[derive(Debug, Default)]
 pub(crate) struct Cursor {
-    /// The next ticket to take.
-    head: u64,
     /// The end was seen: it stays seen, whatever refused pushes do to the count.
     done: bool,
 }
 
-/// Both words that every push touches stand in one line, so that a contended push moves one line only.
+/// The words that every push touches stand in one line, so that a contended push moves one line only.
 struct Entry {
     /// Values accepted and not yet released by the consumer, plus pushes about to be refused; and the `CLOSED` bit.
     count: AtomicU64,
-    /// The next ticket. Never wraps in practice: 2^64 pushes.
+    /// Where the next push looks for a free slot.
     tail: AtomicU64,
+    /// The published slots that the consumer has not collected, newest first.
+    newest: AtomicU32,
 }
 
 struct Slot<T> {
-    /// `ticket + 1` once the value of `ticket` stands in the slot. Older laps leave smaller numbers.
-    published: AtomicU64,
+    is_claimed: AtomicBool,
+    /// The next slot in its list.
+    next: AtomicU32,
     value: UnsafeCell<MaybeUninit<T>>,
 }
 
 pub(crate) struct Shared<T> {
     entry: CachePadded<Entry>,
-    /// The next ticket to take. Written by the consumer only; others read it as a hint (`has_next`).
-    head: CachePadded<AtomicU64>,
+    /// The slots that the consumer has collected, oldest first. Only it writes this; others read it as a hint (`has_next`).
+    oldest: CachePadded<AtomicU32>,
     /// Rung after each publication; the consumer is its owner.
     bell: CachePadded<Doorbell>,
     /// Living producers; the last one closes.
@@ -79,9 +78,9 @@ pub(crate) struct Shared<T> {
     slots: Box<[Slot<T>]>,
 }
 
-// SAFETY: a slot's value is written by the one producer that holds its ticket and read by the one consumer after the
-// publication (release/acquire on `published`); the slot is reused only after the consumer's release of it (see the
-// module head). Values cross threads, hence `T: Send`; nobody gets a shared reference to one.
+// SAFETY: a slot's value is written by the one producer that claimed it and read by the one consumer after the
+// publication (release/acquire on `newest`); the slot is reused only after the consumer's release of `is_claimed`.
+// Values cross threads, hence `T: Send`; nobody gets a shared reference to one.
 unsafe impl<T: Send> Send for Shared<T> {}
 // SAFETY: see above.
 unsafe impl<T: Send> Sync for Shared<T> {}
@@ -90,20 +89,55 @@ impl<T> Shared<T> {
     pub(crate) fn new(capacity: usize) -> Self {
         let slots = slots_for(capacity);
         Self {
-            entry: CachePadded::new(Entry { count: AtomicU64::new(0), tail: AtomicU64::new(0) }),
-            head: CachePadded::new(AtomicU64::new(0)),
+            entry: CachePadded::new(Entry { count: AtomicU64::new(0), tail: AtomicU64::new(0), newest: AtomicU32::new(END) }),
+            oldest: CachePadded::new(AtomicU32::new(END)),
             bell: CachePadded::new(Doorbell::new()),
             producers: AtomicUsize::new(1),
             capacity: capacity as u64,
             mask: slots as u64 - 1,
             slots: (0..slots)
-                .map(|_| Slot { published: AtomicU64::new(0), value: UnsafeCell::new(MaybeUninit::uninit()) })
+                .map(|_| Slot {
+                    is_claimed: AtomicBool::new(false),
+                    next: AtomicU32::new(END),
+                    value: UnsafeCell::new(MaybeUninit::uninit()),
+                })
                 .collect(),
         }
     }
 
-    fn slot(&self, ticket: u64) -> &Slot<T> {
-        &self.slots[(ticket & self.mask) as usize]
+    /// Claims a slot for a push that is counted, so that one is free. Slots are freed nearly in turn, so the first usually is.
+    fn claim(&self) -> u32 {
+        let mut place = self.entry.tail.fetch_add(1, Ordering::Relaxed) & self.mask;
+        let acquire = order(Ordering::Acquire, Plant::RingTicketRelaxed);
+        while self.slots[place as usize].is_claimed.compare_exchange(false, true, acquire, Ordering::Relaxed).is_err() {
+            place = (place + 1) & self.mask;
+        }
+        place as u32
+    }
+
+    /// Consumer only: the slot of the oldest published value.
+    fn oldest(&self) -> Option<&Slot<T>> {
+        let mut oldest = self.oldest.load(Ordering::Relaxed);
+        if oldest == END && self.entry.newest.load(Ordering::Relaxed) != END {
+            let mut place = self.entry.newest.swap(END, Ordering::Acquire);
+            while let Some(slot) = self.slots.get(place as usize) {
+                let older = slot.next.load(Ordering::Relaxed);
+                slot.next.store(oldest, Ordering::Relaxed);
+                (oldest, place) = (place, older);
+            }
+            self.oldest.store(oldest, Ordering::Relaxed);
+        }
+        self.slots.get(oldest as usize)
+    }
+
+    /// Consumer only.
+    fn take_oldest(&self) -> Option<T> {
+        let slot = self.oldest()?;
+        // SAFETY: the slot is published, so written and visible; there is one consumer and it moves on, so the value is read once.
+        let value = slot.value.with_mut(|cell| unsafe { (*cell).assume_init_read() });
+        self.oldest.store(slot.next.load(Ordering::Relaxed), Ordering::Relaxed);
+        slot.is_claimed.store(false, Ordering::Release);
+        Some(value)
     }
 
     pub(crate) fn push(&self, value: T) -> Result<(), PushError<T>> {
@@ -111,11 +145,19 @@ impl<T> Shared<T> {
         if seen & CLOSED != 0 || seen >= self.capacity {
             return Err(self.refuse(seen, value));
         }
-        let ticket = self.entry.tail.fetch_add(1, order(Ordering::AcqRel, Plant::RingTicketRelaxed));
-        let slot = self.slot(ticket);
-        // SAFETY: the ticket is ours alone and its slot is free: see the module head.
+        let place = self.claim();
+        let slot = &self.slots[place as usize];
+        // SAFETY: the claim makes the slot ours alone.
         slot.value.with_mut(|cell| unsafe { (*cell).write(value) });
-        slot.published.store(ticket + 1, order(Ordering::Release, Plant::RingPublishRelaxed));
+        let publish = order(Ordering::Release, Plant::RingPublishRelaxed);
+        let mut newest = self.entry.newest.load(Ordering::Relaxed);
+        loop {
+            slot.next.store(newest, Ordering::Relaxed);
+            match self.entry.newest.compare_exchange(newest, place, publish, Ordering::Relaxed) {
+                Ok(_) => break,
+                Err(current) => newest = current,
+            }
+        }
         self.bell.ring();
         Ok(())
     }
@@ -150,32 +192,18 @@ impl<T> Shared<T> {
 
     /// True when a published value stands at the head. For others than the consumer: may be stale.
     pub(crate) fn has_next(&self) -> bool {
-        let head = self.head.load(Ordering::Relaxed);
-        self.slot(head).published.load(Ordering::Acquire) == head + 1
+        self.oldest.load(Ordering::Relaxed) != END || self.entry.newest.load(Ordering::Acquire) != END
     }
 
     /// Consumer only: takes the value at its head without giving the room free.
-    pub(crate) fn take(&self, cursor: &mut Cursor) -> Option<T> {
-        let slot = self.slot(cursor.head);
-        if slot.published.load(Ordering::Acquire) != cursor.head + 1 {
-            return None;
-        }
-        // SAFETY: published for exactly this ticket, so written and visible; there is one consumer and it moves on, so
-        // the value is read once.
-        let value = slot.value.with_mut(|cell| unsafe { (*cell).assume_init_read() });
-        cursor.head += 1;
-        self.head.store(cursor.head, Ordering::Relaxed);
-        Some(value)
+    pub(crate) fn take(&self, _: &mut Cursor) -> Option<T> {
+        self.take_oldest()
     }
 
     /// Consumer only: looks at the value at its head without taking it.
-    pub(crate) fn peek<R>(&self, cursor: &Cursor, look: impl FnOnce(&T) -> R) -> Option<R> {
-        let slot = self.slot(cursor.head);
-        if slot.published.load(Ordering::Acquire) != cursor.head + 1 {
-            return None;
-        }
-        // SAFETY: published for exactly this ticket and not taken; only the consumer takes, and it is here.
-        Some(slot.value.with(|cell| look(unsafe { (*cell).assume_init_ref() })))
+    pub(crate) fn peek<R>(&self, _: &Cursor, look: impl FnOnce(&T) -> R) -> Option<R> {
+        // SAFETY: published and not taken; only the consumer takes, and it is here.
+        Some(self.oldest()?.value.with(|cell| look(unsafe { (*cell).assume_init_ref() })))
     }
 
     /// Consumer only: gives the room of `taken` values free.
@@ -232,13 +260,8 @@ impl<T> Measured for Shared<T> {
 
 impl<T> Drop for Shared<T> {
     fn drop(&mut self) {
-        // Both ends are gone, so every ticket was published or never taken: what stands from the head on is ours.
-        let mut head = self.head.load(Ordering::Relaxed);
-        while self.slot(head).published.load(Ordering::Acquire) == head + 1 {
-            // SAFETY: published, not taken, and nobody else holds the ring.
-            self.slot(head).value.with_mut(|cell| unsafe { (*cell).assume_init_drop() });
-            head += 1;
-        }
+        // Both ends are gone, so every value is published.
+        while self.take_oldest().is_some() {}
     }
 }
 
@@ -248,7 +271,7 @@ pub struct Producer<T> {
 }
 
 impl<T: Send> Producer<T> {
-    /// Puts a value in, or gives it back. Wait-free; rings the consumer if it sleeps.
+    /// Puts a value in, or gives it back. Lock-free; rings the consumer if it sleeps.
     ///
     /// # Errors
     ///
@@ -313,7 +336,7 @@ pub struct Consumer<T> {
 }
 
 impl<T: Send> Consumer<T> {
-    /// Takes the oldest value if one stands published. Wait-free.
+    /// Takes the oldest value if one is published. It never waits.
     pub fn try_pop(&mut self) -> Pop<T> {
         self.shared.try_pop(&mut self.cursor)
     }

@@ -7,7 +7,7 @@
 use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use tidegate_matcher::primitive::planted::{self, Plant};
+use tidegate_matcher::primitive::planted;
 use tidegate_matcher::primitive::sync::thread;
 
 /// Which bug the child process plants.
@@ -22,7 +22,7 @@ pub fn check(name: &str, body: impl Fn() + Sync + Send + 'static) {
 }
 
 /// Demands that the model fails once `plant` is in.
-pub fn must_fail(name: &str, plant: Plant, body: impl Fn() + Sync + Send + 'static) {
+pub fn must_fail(name: &str, plant: impl std::fmt::Debug + Copy + 'static, body: impl Fn() + Sync + Send + 'static) {
     let label = format!("{name} / {plant:?}");
     if let Ok(wanted) = std::env::var(PLANT_VARIABLE) {
         if wanted == label {
