@@ -1,6 +1,6 @@
 //! What sealing costs a message, beside OpenSSL's AES-256-GCM in the same run.
 //!
-//! A message is sealed as the submitting thread does it (the key looked up, the entry's text replaced) and opened as a reader of transcripts
+//! A message is sealed as the proposer does it (the key looked up, the entry's text replaced) and opened as a reader of transcripts
 //! does it; each is checked once before a speed is printed. OpenSSL encrypts as many bytes under a key that is ready, and does nothing else:
 //! a limit that AES-256-GCM-SIV, which makes two keys for each text and reads it twice, cannot reach.
 //!

@@ -23,9 +23,9 @@ use hazard::{Hazard, Retired};
 /// Entries that a caller applies before it looks for its answer, and for a fresher replica.
 const STEP: u64 = 64;
 /// A handle stays with its own replica, which is in its core's cache, while that lags by no more than this.
-const OWN_LAG_MAX: u64 = 32;
+const OWN_LAG_MAX: u64 = 4;
 /// Every so many calls, one caller catches up a replica that nobody uses.
-const WARM_EVERY: u64 = 8;
+const WARM_EVERY: u64 = 2;
 
 /// A bug that loom's models plant in the log, to show that they would find it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
