@@ -64,10 +64,16 @@ mod timers;
 pub mod internal {
     pub use crate::compat::{NewerExits, exit_totals};
     pub use crate::distributor::outbound::Dialling;
+    pub use crate::embed::call::{EMBEDDED_ACCOUNT, Found, embedded_account, give_inputs, look_up};
+    pub use crate::embed::events::Translator;
+    #[cfg(target_has_atomic = "64")]
+    pub use crate::embed::shared::share_with_log;
     pub use crate::pacer::{Calls as PacedCalls, Pacer};
     pub use crate::policy::desk::DeskMail;
     pub use crate::policy::text::{desk_mail, parse_with_desk};
     pub use crate::tenant::ai_changes::ai_timelines;
+    pub use crate::tenant::behaviours::{EndedContact, Progress, Unfinished, Walk};
+    pub use crate::tenant::behaviours::{behaviour_progress, ended_contact, unfinished_behaviours};
     pub use crate::tenant::campaign::{attempt, campaign_pacer, campaigns, is_campaign_contact, whole_ledger};
     pub use crate::tenant::capacity::free_units;
     pub use crate::tenant::mail::mail_accounts;
@@ -75,6 +81,11 @@ pub mod internal {
     /// The latest entry that a tenant has begun to handle.
     pub const fn latest_seq(tenant: &crate::Tenant) -> tidegate_model::Seq {
         tenant.seq
+    }
+
+    /// Whether the tables have room for another offer. Without it contacts wait, and nothing is refused.
+    pub fn has_room_for_offer(tenant: &crate::Tenant) -> bool {
+        tenant.offer_fits()
     }
 
     /// A tenant's current limits.

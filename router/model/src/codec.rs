@@ -11,6 +11,7 @@
 //! A follower can prefetch by the key at offset 24 and the id at offset 40 without decoding. [`decode`] is total: any bytes
 //! give an entry or a [`CodecError`] that names the offset; it allocates nothing and borrows bodies from the input.
 
+mod behaviour;
 mod campaign;
 mod seat;
 mod task;
@@ -166,6 +167,7 @@ mod kind {
     pub const FAIL: u8 = 84;
     pub const REPLY: u8 = 85;
     pub const END_CHAT: u8 = 86;
+    pub const STEP: u8 = 87;
     // Seats' acts go on here.
     pub const FORWARD_MAIL: u8 = 96;
     pub const SNOOZE: u8 = 97;
@@ -239,6 +241,7 @@ pub fn holds_body(entry: &[u8]) -> bool {
                 | kind::RECORDING
                 | kind::ANNOTATE
                 | kind::TASK
+                | kind::STEP
                 | kind::WHISPER
                 | kind::ORDER)
         )
@@ -248,6 +251,10 @@ pub fn holds_body(entry: &[u8]) -> bool {
 /// Whether an encoded entry is the one behind which its tenant may be decided elsewhere, from its kind alone.
 pub fn is_export(entry: &[u8]) -> bool {
     entry.get(1) == Some(&kind::EXPORT)
+}
+
+pub(crate) fn is_step(entry: &[u8]) -> bool {
+    entry.get(1) == Some(&kind::STEP)
 }
 
 /// Stamps place and time into an encoded entry.
@@ -319,6 +326,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 InboundAct::Message { .. } => (kind::MESSAGE, 0),
                 InboundAct::Leave => (kind::LEAVE, 0),
                 InboundAct::EndChat => (kind::END_CHAT, 0),
+                InboundAct::Step(_) => (kind::STEP, 0),
                 InboundAct::Fail => (kind::FAIL, 0),
                 InboundAct::Reply { .. } => (kind::REPLY, 0),
                 InboundAct::Task(_) => (kind::TASK, 0),
@@ -349,6 +357,7 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 }
                 InboundAct::Leave | InboundAct::EndChat | InboundAct::Fail => {}
                 InboundAct::Task(task) => w.task(task),
+                InboundAct::Step(step) => w.step(&step.0),
                 InboundAct::Mail { mail, request, retry_minutes, .. } => {
                     w.request(request);
                     w.u16(*retry_minutes);
@@ -556,7 +565,7 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
     let id = r.u128()?;
     let argument = r.u64()?;
     let input = match kind {
-        kind::BEGIN..=kind::FLAG | kind::CALL..=kind::END_CHAT => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
+        kind::BEGIN..=kind::FLAG | kind::CALL..=kind::STEP => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
         kind::SIGN_IN..=kind::ORDER | kind::TIME_OUT..=kind::SEND_MAIL | kind::FORWARD_MAIL..=kind::HAND_OVER_AS => {
             Input::Seat(seat::decode(&mut r, kind, key, id, argument)?)
         }
@@ -672,6 +681,7 @@ fn inbound<'a>(r: &mut Reader<'a>, kind: u8, small: u16, key: u128, id: u128, ar
         kind::FAIL => InboundAct::Fail,
         kind::REPLY => InboundAct::Reply { to: r.u32()?, body: r.rest() },
         kind::TASK => InboundAct::Task(r.task()?),
+        kind::STEP => r.step()?.act(),
         other => return Err(CodecError::Kind(other)),
     };
     Ok(Inbound { account, conversation: ConversationId(key), event: EventId(id), customer: CustomerId(argument), known_n, act })

@@ -11,6 +11,7 @@ use crate::ids::{
     AccountId, CellId, ClaimId, CommandId, ContactId, ConversationId, CustomerId, EffectId, EventId, IdentityId, OfferId, SeatId,
     TenantId, Term,
 };
+pub use crate::internal::behaviour::BehaviourStep;
 pub use crate::internal::campaign::CampaignChange;
 use crate::limits::{Limits, REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
 use crate::mail::{Mail, Origin};
@@ -235,6 +236,8 @@ pub enum InboundAct<'a> {
     /// As [`Self::Leave`], for a customer who can still be answered later. In an asynchronous queue, a contact with an unanswered
     /// message or a promise stays open. From version 11 on.
     EndChat,
+    /// A step of one of the conversation's behaviours. Only the leader logs it, from version 11 on.
+    Step(BehaviourStep<'a>),
 }
 
 /// Who has a contact when it begins.

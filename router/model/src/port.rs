@@ -64,6 +64,25 @@ pub enum PortError {
     Deleted,
 }
 
+impl core::fmt::Display for PortError {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        match self {
+            Self::Busy { retry_after } => write!(f, "the node is busy; try again in {} ms", retry_after.0),
+            Self::Closed => f.write_str("the node has stopped"),
+            Self::LogFailed => f.write_str("the node's log cannot be written or read"),
+            Self::Invalid { what } => f.write_str(what),
+            Self::Unknown => f.write_str("the tenant, agent or conversation is unknown"),
+            Self::UnknownFile => f.write_str("the file is unknown"),
+            Self::Files(error) => write!(f, "the file store failed: {error:?}"),
+            Self::AskAgain { .. } => f.write_str("another node must answer; try again"),
+            Self::Suspended => f.write_str("the tenant is suspended"),
+            Self::Deleted => f.write_str("the tenant is deleted"),
+        }
+    }
+}
+
+impl core::error::Error for PortError {}
+
 /// Customers' way in.
 pub trait Ingress: Send + Sync + 'static {
     /// Takes one event. The future resolves once the event is durable **and** decided; it borrows nothing.

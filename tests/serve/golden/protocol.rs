@@ -16,6 +16,7 @@ use tidegate_model::input::{
     Admin, Closing, ContactRequest, EffectOutcome, EffectResult, EffectResults, FirstOwner, Inbound, InboundAct, Input, MoveAct,
     SeatAct, SeatInput, TransferTo,
 };
+use tidegate_model::internal::behaviour::{BehaviourId, Step};
 use tidegate_model::internal::campaign::{AttemptAct, AttemptKey, AttemptResult, CampaignAct, CampaignId, Mode, Pacing};
 use tidegate_model::limits::Limits;
 use tidegate_model::mail::{Mail, Origin};
@@ -171,6 +172,15 @@ fn customer_actions() -> Vec<InboundAct<'static>> {
         A::Message { body: BODY },
         A::Leave,
         A::EndChat,
+        Step {
+            behaviour: BehaviourId(64),
+            revision: 65,
+            cursor: 66,
+            needs_newest: true,
+            timers: b"\x09\0\0\0\x43\0\0\0\0\0\0\0t",
+            entries: b"",
+        }
+        .act(),
         A::Fail,
         A::Reply { to: 63, body: BODY },
         A::File { file: FILE, late_s: 42 },

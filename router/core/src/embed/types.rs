@@ -2,15 +2,17 @@
 
 use crate::RestoreError;
 use crate::policy::FileFaults;
+use crate::policy::capacity::UNITS_MAX;
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::time::Duration;
+use tidegate_matcher::market::check_cost;
 use tidegate_model::input::ContactRequest;
 use tidegate_model::limits::{REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
 use tidegate_model::output::{LimitKind, Presence, Refusal, Rescind};
 use tidegate_model::policy::{AgentProfile, Requirement};
-use tidegate_model::record::Exit;
+use tidegate_model::record::{DecisionRecord, Exit};
 use tidegate_model::{ClassName, CustomerId, Level, QueueName, SeatId, SkillName, TagName};
 
 /// An agent's id, skills and capacity.
@@ -38,6 +40,23 @@ impl Agent {
         self.profile.units = contacts;
         self
     }
+
+    /// What a contact with this agent costs, as waiting time: a cheaper agent wins unless this one's score is so much higher.
+    pub fn cost(mut self, cost: Duration) -> Self {
+        self.profile.cost_ms = i64::try_from(cost.as_millis()).unwrap_or(i64::MAX);
+        self
+    }
+
+    pub(super) fn checked_profile(&self) -> Result<&AgentProfile, Error> {
+        let AgentProfile { skills, units, cost_ms, .. } = &self.profile;
+        let levels_fit = skills.iter().all(|skill| (Level(1)..=Level::MAX).contains(&skill.level));
+        if self.id == 0 || !levels_fit || skills.len() > 64 || !(1..=UNITS_MAX).contains(units) {
+            return Err(Error::Invalid(
+                "an agent has an id above 0, a capacity of 1 to 64, and at most 64 skills of level 1 to 10",
+            ));
+        }
+        check_cost(*cost_ms).map_err(|_| Error::Invalid("the agent's cost is too high")).map(|()| &self.profile)
+    }
 }
 
 /// A request for an agent.
@@ -49,12 +68,20 @@ pub struct Contact {
     request: ContactRequest,
     skills: Vec<(SkillName, Level)>,
     tags: Vec<TagName>,
+    pub(super) preferred: Vec<(SeatId, u8)>,
 }
 
 impl Contact {
     /// A contact in the default queue and class. The id is yours (a UUID fits), and not 0. It is free again once the contact ends.
     pub fn new(id: u128) -> Self {
-        Self { id, customer: CustomerId::NONE, request: ContactRequest::default(), skills: Vec::new(), tags: Vec::new() }
+        Self {
+            id,
+            customer: CustomerId::NONE,
+            request: ContactRequest::default(),
+            skills: Vec::new(),
+            tags: Vec::new(),
+            preferred: Vec::new(),
+        }
     }
 
     /// A queue of the policy.
@@ -84,6 +111,12 @@ impl Contact {
     /// Waits for this agent first, for the policy's `preferred_for`.
     pub fn prefer(mut self, agent: u64) -> Self {
         self.request.preferred = SeatId(agent);
+        self
+    }
+
+    /// Adds one of at most 20 preferred agents, with a score from 0 to 100, for the policy's steps with `preferred_score`.
+    pub fn prefer_scored(mut self, agent: u64, score: u8) -> Self {
+        self.preferred.push((SeatId(agent), score));
         self
     }
 
@@ -118,6 +151,8 @@ pub enum Event {
         contact: u128,
         /// When the offer expires, on the router's clock.
         expires: Duration,
+        /// The reasons: the terms of the pair's score, and the runner-up. `None` when an open offer is reported again.
+        decision: Option<DecisionRecord>,
     },
     /// An offer is no longer open.
     #[non_exhaustive]

@@ -73,6 +73,7 @@ impl Tenant {
         self.fold_clock(&mut chain);
         self.deskless.iter().for_each(|seat| chain.word(seat.0));
         self.campaigns.fold(&mut chain);
+        self.behaviours.fold(&mut chain);
         self.state_chain = chain;
         self.emit(Output::Digest { seq: self.seq, state: chain.0, outputs: self.output_chain.0 });
         let outcome = Outcome::Done { contact: ContactId::NONE, n: 0 };
@@ -156,6 +157,7 @@ impl Tenant {
             changes.iter().for_each(|at| chain.word(at.0));
         }
         self.campaigns.fold(&mut chain);
+        self.behaviours.fold(&mut chain);
         self.market.fold(&mut chain);
         chain.0
     }

@@ -341,6 +341,9 @@ impl Tenant {
                 let n = change.known_n.max(self.recently_closed.last_number(change.conversation));
                 let slot = self.conversations.insert(Conversation::new(change.conversation, change.account, n));
                 self.conversation_index.insert(change.conversation.0, slot);
+                if self.version >= since::BEHAVIOURS {
+                    self.behaviours.opened(change.conversation, n);
+                }
                 let (conversation, account) = (change.conversation, change.account);
                 self.emit(Output::Conversation { conversation, account, life: Life::Opened });
                 slot
@@ -369,7 +372,11 @@ impl Tenant {
                 | Act::Mail { origin: Origin::Person | Origin::Program, .. }
         );
         match change.act {
-            Act::Begin { with, asked } => self.begin(slot, with, &asked),
+            Act::Begin { with, asked } => {
+                // The customer brings a new matter, so their next message is not also for a ticket.
+                self.take_last_word(slot);
+                self.begin(slot, with, &asked);
+            }
             Act::Task(task) => self.commit_task(slot, task),
             Act::Attempt(attempt) => self.commit_attempt(change.conversation, change.account, attempt),
             Act::Open { opening, item } => {
@@ -650,6 +657,7 @@ impl Tenant {
             if self.version >= since::RECENTLY_CLOSED {
                 self.recently_closed.add(&c, self.at);
             }
+            self.behaviours.closed(c.id);
             self.conversation_index.remove(c.id.0, slot);
             self.dirty_conversations.mark(slot);
             self.emit(Output::Conversation { conversation: c.id, account: c.account, life: Life::Closed });

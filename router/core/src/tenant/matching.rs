@@ -142,7 +142,7 @@ impl Tenant {
     }
 
     /// Whether the tables have a place for an offer and its effect row.
-    pub(super) fn offer_fits(&self) -> bool {
+    pub(crate) fn offer_fits(&self) -> bool {
         self.engagements.room() > 0 && self.effects.room() > 0
     }
 

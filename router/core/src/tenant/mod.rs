@@ -17,6 +17,7 @@ pub(crate) mod ai_changes;
 mod assignment;
 mod assignment_view;
 mod attempt;
+pub(crate) mod behaviours;
 mod beside;
 mod browse;
 mod call;
@@ -95,6 +96,7 @@ use tidegate_matcher::market::{CROWD, Market, MarketLimits};
 use tidegate_matcher::primitive::prefetch_whole;
 use tidegate_model::codec;
 use tidegate_model::input::Input;
+use tidegate_model::internal::behaviour::{BehaviourId, Step as BehaviourStep};
 use tidegate_model::internal::since;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Chain, LimitKind, Outcome, Output, Refusal, Swift};
@@ -162,6 +164,9 @@ pub struct Tenant {
     videos: alloc::collections::BTreeSet<u32>,
     assignments: assignment::Assignments,
     recently_closed: closed::RecentlyClosed,
+    behaviours: behaviours::Behaviours,
+    /// Whether an [`embed::Router`](crate::embed::Router) raises the limits when they are reached. No decision reads it.
+    pub(crate) is_growing: bool,
     /// By the slot of the ticket's own conversation.
     ticket_replies: alloc::collections::BTreeMap<u32, ticket_reply::TicketReply>,
     schedule: schedule::Schedule,
@@ -198,6 +203,10 @@ enum Delta {
     Repeat(Outcome),
     Inbound(inbound::Change),
     Identity(identity::Change),
+    /// A behaviour's step, and the record that makes room for its own.
+    Behaviour {
+        drops: Option<(ConversationId, BehaviourId)>,
+    },
     Seat(seat::Change),
     Effects,
     Admin(Box<admin::Change>),
@@ -265,6 +274,8 @@ impl Tenant {
             videos: alloc::collections::BTreeSet::new(),
             assignments: assignment::Assignments::default(),
             recently_closed: closed::RecentlyClosed::default(),
+            behaviours: behaviours::Behaviours::default(),
+            is_growing: false,
             ticket_replies: alloc::collections::BTreeMap::new(),
             schedule: schedule::Schedule::default(),
             deskless: BTreeSet::new(),
@@ -520,7 +531,10 @@ impl Tenant {
 
     fn plan_input(&self, input: &Input<'_>) -> Delta {
         match input {
-            Input::Inbound(inbound) => self.plan_inbound(inbound),
+            Input::Inbound(inbound) => match BehaviourStep::of(input) {
+                Some(step) => self.plan_behaviour(inbound, &step),
+                None => self.plan_inbound(inbound),
+            },
             Input::Seat(seat) => self.plan_seat(seat),
             Input::Effects(results) => self.plan_effects(results),
             Input::Admin(admin) => self.plan_admin(admin),
@@ -545,6 +559,10 @@ impl Tenant {
             }
             Delta::Inbound(change) => self.commit_inbound(change),
             Delta::Identity(change) => self.commit_identity(change),
+            Delta::Behaviour { drops } => match (input, BehaviourStep::of(input)) {
+                (Input::Inbound(inbound), Some(step)) => self.commit_behaviour(inbound, &step, drops),
+                _ => done,
+            },
             Delta::Seat(change) => self.commit_seat(change),
             Delta::Effects => {
                 if let Input::Effects(results) = input {

@@ -52,6 +52,8 @@ const RECENTLY_CLOSED: u8 = 21;
 const TASKS: u8 = 22;
 const TICKET_REPLIES: u8 = 23;
 const WITHOUT_RECIPIENT: u8 = 24;
+const BEHAVIOURS: u8 = 25;
+const GROWING: u8 = 26;
 
 /// Why bytes are no snapshot of a tenant.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
@@ -119,6 +121,8 @@ impl Tenant {
         sections.value_if(!self.ticket_replies.is_empty(), TICKET_REPLIES, &self.ticket_replies);
         let unread: Vec<u32> = dialogues.iter().filter(|(_, dialogue)| dialogue.lacks_recipient).map(|(slot, _)| *slot).collect();
         sections.value_if(!unread.is_empty(), WITHOUT_RECIPIENT, &unread);
+        sections.value_if(!self.behaviours.is_empty(), BEHAVIOURS, &self.behaviours);
+        sections.value_if(self.is_growing, GROWING, &true);
         sections.end();
     }
 
@@ -161,6 +165,8 @@ impl Tenant {
         t.restore_flag(sections.value_or_default(TASKS)?, |dialogue| &mut dialogue.is_task)?;
         t.ticket_replies = sections.value_or_default(TICKET_REPLIES)?;
         t.restore_flag(sections.value_or_default(WITHOUT_RECIPIENT)?, |dialogue| &mut dialogue.lacks_recipient)?;
+        t.behaviours = sections.value_or_default(BEHAVIOURS)?;
+        t.is_growing = sections.value_or_default(GROWING)?;
         sections.end().map_err(|_| unreadable("cut short, or an unknown section"))?;
         if records.0.is_empty() { Ok(t) } else { Err(unreadable("records")) }
     }

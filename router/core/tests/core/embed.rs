@@ -3,7 +3,7 @@
 use std::time::Duration;
 use tidegate_core::embed::{Agent, Contact, Error, Event, Limits, Router};
 
-const POLICY: &str = r#"
+pub(crate) const POLICY: &str = r#"
 name = "shop"
 default_queue = "help"
 default_class = "regular"
@@ -194,5 +194,43 @@ fn mistakes_are_named_and_change_nothing() -> Result<(), Error> {
         assert!(message.contains(expected), "{message}");
     }
     assert_eq!(events(router), ["1 to 7 until 20"]);
+    Ok(())
+}
+
+#[test]
+fn tables_grow_unless_the_limits_are_fixed() -> Result<(), Error> {
+    let mut router = Router::restore(&Router::new(POLICY)?.snapshot())?;
+    (1..=20_000).try_for_each(|id| router.submit(Contact::new(id)))?;
+    (1..=1_100).try_for_each(|id| router.sign_in(Agent::new(id).capacity(16)))?;
+    assert_eq!(events(&mut router).len(), 1_100 * 16, "an offer for each free place");
+
+    let mut fixed = Router::restore(&Router::with_limits(POLICY, Limits { seats: 1, ..Limits::SMALL })?.snapshot())?;
+    fixed.sign_in(Agent::new(1))?;
+    assert!(fixed.sign_in(Agent::new(2)).is_err());
+    Ok(())
+}
+
+#[test]
+fn an_offer_names_its_reasons_and_cost_is_one() -> Result<(), Error> {
+    let mut router = Router::new(POLICY)?;
+    router.sign_in(Agent::new(1).cost(Duration::from_secs(60)))?;
+    router.advance_to(Duration::from_secs(10));
+    router.sign_in(Agent::new(2).cost(Duration::from_secs(5)))?;
+    router.submit(Contact::new(9))?;
+    let offer = std::iter::from_fn(|| router.next_event()).last();
+    let Some(Event::Offered { agent: 2, decision: Some(decision), .. }) = offer else { panic!("{offer:?}") };
+    assert_eq!((decision.terms.cost >> 16, decision.runner_up.map(|other| other.id)), (-5_000, Some(1)));
+    assert!(router.set_agent(Agent::new(3).cost(Duration::MAX)).is_err_and(|error| error.to_string().contains("cost")));
+    Ok(())
+}
+
+#[test]
+fn a_step_may_ask_for_preferred_agents_by_their_score() -> Result<(), Error> {
+    let step = r#"{ name = "help", step = [{ name = "known", preferred_score = 50, lasts = "30s" }, { name = "anyone" }] }"#;
+    let router = &mut Router::new(&POLICY.replace(r#"{ name = "help" }"#, step))?;
+    (1..=3).try_for_each(|id| router.sign_in(Agent::new(id)))?;
+    router.submit(Contact::new(9).prefer_scored(2, 10).prefer_scored(3, 90))?;
+    assert_eq!(events(router), ["9 to 3 until 20"]);
+    assert!(router.submit(Contact::new(10).prefer_scored(2, 101)).is_err_and(|error| error.to_string().contains("score")));
     Ok(())
 }

@@ -10,6 +10,7 @@ mod access;
 mod ai_steps;
 mod answerable;
 mod assignees;
+mod behaviours;
 mod burst;
 mod callbacks;
 
@@ -50,6 +51,7 @@ mod random;
 mod repeats;
 mod restore;
 mod sections;
+mod shared_router;
 mod stranded;
 mod swap;
 mod task_times;

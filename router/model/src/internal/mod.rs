@@ -1,5 +1,6 @@
 //! Items that Tidegate's crates share only with each other.
 
+pub mod behaviour;
 mod call_record;
 pub mod campaign;
 mod desk_state;
@@ -11,6 +12,12 @@ pub mod size;
 pub use call_record::{CallDirection, CallRecord};
 pub use desk_state::Told;
 pub use shard::ShardId;
+
+/// The bytes of [`Inbound::known_n`](crate::input::Inbound::known_n) in an encoded entry, if it is a customer's.
+pub fn known_n_of(entry: &mut [u8]) -> Option<&mut [u8; 4]> {
+    let is_inbound = crate::codec::precedence(entry) == crate::codec::Precedence::Second;
+    entry.get_mut(crate::codec::HEAD_BYTES + 4..).filter(|_| is_inbound)?.first_chunk_mut()
+}
 
 /// Why a contact is cancelled when its channel account is closed.
 pub const ACCOUNT_CLOSED: crate::ReasonName = crate::ReasonName::of(crate::record::ACCOUNT_CLOSED);

@@ -113,3 +113,5 @@ pub const OWED_WORK: u32 = 11;
 pub const TICKET_REPLIES: u32 = 11;
 /// A platform can cancel a contact that an agent is serving.
 pub const FORCED_CANCEL: u32 = 11;
+/// A tenant keeps the progress and timers of its conversations' behaviours.
+pub const BEHAVIOURS: u32 = 11;

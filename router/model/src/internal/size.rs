@@ -1,6 +1,7 @@
 //! The sizes of tenants that the configuration and the API name.
 
 use crate::limits::Limits;
+use crate::output::LimitKind;
 
 /// Limits for a tenant with millions of open conversations.
 pub const HUGE: Limits = Limits {
@@ -40,4 +41,29 @@ pub fn grown(current: &Limits, wanted: &Limits) -> Limits {
         pending_inputs: current.pending_inputs.max(wanted.pending_inputs),
         fuel: current.fuel,
     }
+}
+
+/// `current`, with the tables behind a full one doubled. `None` if they are as large as in [`HUGE`], or the limit is no table.
+pub fn doubled(current: &Limits, full: LimitKind) -> Option<Limits> {
+    let mut next = *current;
+    let double = |size: &mut u32, most: u32| *size = size.saturating_mul(2).min(most).max(*size);
+    match full {
+        LimitKind::Conversations => {
+            double(&mut next.conversations, HUGE.conversations);
+            double(&mut next.customers, HUGE.customers);
+            double(&mut next.dedup_events, HUGE.dedup_events);
+        }
+        LimitKind::Tickets => double(&mut next.tickets, HUGE.tickets),
+        LimitKind::Lanes => double(&mut next.lanes, HUGE.lanes),
+        LimitKind::Seats | LimitKind::Classes => {
+            double(&mut next.seats, HUGE.seats);
+            double(&mut next.classes, HUGE.classes);
+        }
+        LimitKind::Engagements | LimitKind::Effects => {
+            double(&mut next.engagements, HUGE.engagements);
+            double(&mut next.effects, HUGE.effects);
+        }
+        _ => {}
+    }
+    (next != *current).then_some(next)
 }
