@@ -128,6 +128,7 @@ fn kind(input: &Input<'_>) -> &'static str {
             InboundAct::Task(_) => "task",
             InboundAct::Leave => "leave",
             InboundAct::EndChat => "end_chat",
+            InboundAct::Step(_) => "behaviour_step",
             InboundAct::Fail => "fail",
             _ => "inbound",
         },

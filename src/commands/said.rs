@@ -15,6 +15,7 @@ use tidegate_core::payload;
 use tidegate_model::call::CallEvent;
 use tidegate_model::codec::Entry;
 use tidegate_model::input::{Admin, Inbound, InboundAct, Input, SeatAct, SeatInput};
+use tidegate_model::internal::behaviour::Step;
 use tidegate_model::output::{Item, Outcome, Output};
 use tidegate_model::policy::AI_SKILL;
 use tidegate_model::{ConversationId, SeatId, Seq, TenantId, Timestamp};
@@ -152,6 +153,15 @@ impl Witness for Reader<'_> {
                     | InboundAct::Explain { body, .. },
                 ..
             }) => body,
+            Input::Inbound(Inbound { act: InboundAct::Step(_), .. }) => {
+                let inputs = Step::of(&entry.input).into_iter().flat_map(|step| step.inputs());
+                let mut messages = inputs.filter_map(|input| match input.act {
+                    InboundAct::Explain { body, .. } => Some(body),
+                    _ => None,
+                });
+                let Some(first) = messages.next() else { return };
+                first
+            }
             Input::Seat(SeatInput { act: SeatAct::Send { body, .. }, .. }) => body,
             Input::Inbound(Inbound { act: InboundAct::Call(call), .. }) if call.event == CallEvent::Speech => call.text,
             Input::Inbound(Inbound { act: InboundAct::Mail { mail, .. }, .. })

@@ -18,5 +18,6 @@ pub mod transcript;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::cell::config::CellBuilder;
-    pub use crate::cell::handle::policy_hashes;
+    pub use crate::cell::handle::{policy_hashes, submit_in_term};
+    pub use crate::cell::prepare::Lookup;
 }

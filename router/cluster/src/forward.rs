@@ -7,11 +7,13 @@
 use super::Cluster;
 use super::messages::{Said, packed, read, unpacked};
 use futures_util::future::join_all;
-use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicUsize, Ordering};
 use std::time::Duration;
+use tidegate_cell::gauge::Gauges;
+use tidegate_matcher::ring::mpsc;
 use tidegate_model::codec::{self, Precedence};
 use tidegate_model::wire::{Refused, Request, ServiceId, WireError};
 use tidegate_model::{Millis, NodeId, TenantId};
@@ -25,9 +27,11 @@ const ANSWER: Millis = Millis(3_000);
 /// The most inputs in one request, and the size at which a request takes no more.
 const BATCH_INPUTS: usize = 256;
 const BATCH_BYTES: usize = 1 << 20;
-/// The most bytes that wait to be sent, with [`INPUT_BYTES`] for each input. Further callers pause and try again.
+/// The most bytes and inputs that wait to be sent. Further callers pause and try again.
 const QUEUE_BYTES: usize = 16 << 20;
-const INPUT_BYTES: usize = 128;
+const QUEUE_INPUTS: usize = 1 << 13;
+/// How often an idle sender looks whether the node has ended.
+const LOOK_FOR_END: Duration = Duration::from_secs(1);
 /// The longest pause between two sends, whatever a leader says.
 const SPACING_MAX: Duration = Duration::from_millis(20);
 
@@ -53,81 +57,83 @@ struct Lane {
 }
 
 struct Waiting {
-    lane: Lane,
+    leader: NodeId,
     entry: Vec<u8>,
     answer: oneshot::Sender<Result<Said, WireError>>,
 }
 
-/// A cell's inputs that wait to be sent.
+/// A cell's inputs that wait to be sent. Callers take no lock.
 #[derive(Default)]
 pub(super) struct Forwarder {
     /// Whether every node takes batches.
     pub is_enabled: AtomicBool,
-    queue: Mutex<Queue>,
-}
-
-#[derive(Default)]
-struct Queue {
-    waiting: Vec<Waiting>,
-    bytes: usize,
-    sent: Option<Instant>,
-    spacing: Duration,
+    /// Set when the cell is attached.
+    queue: OnceLock<mpsc::Producer<Waiting>>,
+    bytes: AtomicUsize,
+    spacing_us: AtomicU32,
 }
 
 impl Cluster {
     /// Gives an encoded input to the leader, once.
     pub(super) async fn forward(&self, leader: NodeId, entry: &[u8]) -> Result<Said, WireError> {
         let forwarder = &self.inner.forwarder;
-        let Some(lane) = forwarder.is_enabled.load(Ordering::Relaxed).then(|| self.lane(leader, entry)).flatten() else {
+        // A conditional entry waits for others of its kind, so it travels alone, as does a very long one.
+        let is_alone = entry.first() == Some(&super::conditional::MARK) || entry.len() > BATCH_BYTES;
+        let Some(queue) = forwarder.queue.get().filter(|_| !is_alone && forwarder.is_enabled.load(Ordering::Relaxed)) else {
             return read(&self.ask_leader(leader, entry.to_vec()).await?).map_err(|_| WireError::Lost);
         };
         let (answer, answered) = oneshot::channel();
-        {
-            let mut queue = forwarder.queue.lock();
-            if queue.bytes >= QUEUE_BYTES {
-                return Err(WireError::Refused(Refused::Busy));
-            }
-            if queue.waiting.is_empty() {
-                self.inner.runtime.spawn(self.clone().send_waiting(queue.sent.map(|sent| sent + queue.spacing)));
-            }
-            queue.bytes += entry.len() + INPUT_BYTES;
-            queue.waiting.push(Waiting { lane, entry: entry.to_vec(), answer });
+        let is_full = forwarder.bytes.fetch_add(entry.len(), Ordering::Relaxed) >= QUEUE_BYTES;
+        if is_full || queue.push(Waiting { leader, entry: entry.to_vec(), answer }).is_err() {
+            forwarder.bytes.fetch_sub(entry.len(), Ordering::Relaxed);
+            return Err(WireError::Refused(Refused::Busy));
         }
         timeout(Duration::from_millis(ANSWER.0), answered).await.map_err(|_| WireError::TimedOut)?.map_err(|_| WireError::Lost)?
     }
 
-    /// Nothing for what travels alone: a conditional entry, which waits for others of its kind, and a very long one.
-    fn lane(&self, leader: NodeId, entry: &[u8]) -> Option<Lane> {
-        let decoded = codec::decode(entry).ok().filter(|_| entry.len() <= BATCH_BYTES)?;
-        let tenant = decoded.tenant;
-        let needs_key = self
-            .home(tenant)
-            .inner
-            .depot
-            .keys()
-            .is_some_and(|keys| tidegate_store::internal::may_need_key(keys, tenant, &decoded.input));
-        Some(Lane { leader, class: codec::precedence(entry), tenant, needs_key })
+    /// Starts the task that sends what waits, until the node ends.
+    pub(super) fn start_forwarding(&self, gauges: &Gauges) {
+        self.inner.forwarder.queue.get_or_init(|| {
+            let (queue, queue_end) = gauges.mpsc("forwarded_inputs", QUEUE_INPUTS);
+            self.inner.runtime.spawn(self.clone().keep_forwarding(queue_end));
+            queue
+        });
     }
 
-    async fn send_waiting(self, due: Option<Instant>) {
-        if let Some(due) = due.filter(|due| *due > Instant::now()) {
-            sleep_until(due).await;
+    async fn keep_forwarding(self, mut queue: mpsc::Consumer<Waiting>) {
+        let forwarder = &self.inner.forwarder;
+        let mut sent = Instant::now();
+        while !self.has_ended() {
+            let Ok(Some(first)) = timeout(LOOK_FOR_END, std::future::poll_fn(|cx| queue.poll_pop(cx))).await else { continue };
+            let due = sent + Duration::from_micros(forwarder.spacing_us.load(Ordering::Relaxed).into()).min(SPACING_MAX);
+            if due > Instant::now() {
+                sleep_until(due).await;
+            }
+            sent = Instant::now();
+            let mut waiting = vec![first];
+            queue.pop_batch(&mut waiting, QUEUE_INPUTS);
+            forwarder.bytes.fetch_sub(waiting.iter().map(|input| input.entry.len()).sum(), Ordering::Relaxed);
+            let all = batches(waiting.into_iter().map(|input| (self.lane(&input), input)));
+            let cluster = self.clone();
+            self.inner.runtime.spawn(async move { join_all(all.into_iter().map(|batch| cluster.send_batch(batch))).await });
         }
-        let waiting = {
-            let mut queue = self.inner.forwarder.queue.lock();
-            (queue.bytes, queue.sent) = (0, Some(Instant::now()));
-            std::mem::take(&mut queue.waiting)
-        };
-        join_all(batches(waiting).into_iter().map(|batch| self.send_batch(batch))).await;
+    }
+
+    fn lane(&self, Waiting { leader, entry, .. }: &Waiting) -> Lane {
+        let tenant = codec::tenant(entry).unwrap_or_default();
+        let needs_key = self.home(tenant).inner.depot.keys().is_some_and(|keys| {
+            codec::decode(entry).is_ok_and(|entry| tidegate_store::internal::may_need_key(keys, tenant, &entry.input))
+        });
+        Lane { leader: *leader, class: codec::precedence(entry), tenant, needs_key }
     }
 
     async fn send_batch(&self, batch: Vec<Waiting>) {
-        let Some(leader) = batch.first().map(|waiting| waiting.lane.leader) else { return };
+        let Some(leader) = batch.first().map(|waiting| waiting.leader) else { return };
         let (entries, callers): (Batch, Vec<_>) = batch.into_iter().map(|waiting| (waiting.entry, waiting.answer)).unzip();
         let response = self.ask_leader(leader, marked(&entries)).await;
         let answers = match response.and_then(|response| read_answers(&response, callers.len()).ok_or(WireError::Lost)) {
             Ok(Answers { spacing_us, answers }) => {
-                self.inner.forwarder.queue.lock().spacing = Duration::from_micros(spacing_us.into()).min(SPACING_MAX);
+                self.inner.forwarder.spacing_us.store(spacing_us, Ordering::Relaxed);
                 answers.into_iter().map(Ok).collect()
             }
             Err(error) => vec![Err(error); callers.len()],
@@ -161,12 +167,12 @@ impl Cluster {
 }
 
 /// Splits inputs into requests, and keeps their order within each lane. Those whose callers have gone are left out.
-fn batches(waiting: Vec<Waiting>) -> Vec<Vec<Waiting>> {
+fn batches(waiting: impl Iterator<Item = (Lane, Waiting)>) -> Vec<Vec<Waiting>> {
     let mut batches: Vec<Vec<Waiting>> = Vec::new();
     // Each lane's newest batch, and its bytes.
     let mut open = BTreeMap::new();
-    for input in waiting.into_iter().filter(|input| !input.answer.is_closed()) {
-        let (index, bytes) = open.entry(input.lane).or_insert((batches.len(), 0));
+    for (lane, input) in waiting.filter(|(_, input)| !input.answer.is_closed()) {
+        let (index, bytes) = open.entry(lane).or_insert((batches.len(), 0));
         if batches.get(*index).is_none_or(|batch| batch.len() >= BATCH_INPUTS || *bytes >= BATCH_BYTES) {
             (*index, *bytes) = (batches.len(), 0);
             batches.push(Vec::new());
@@ -199,9 +205,9 @@ mod tests {
         let waiting = inputs.into_iter().enumerate().map(|(position, (lane, bytes))| {
             let (answer, answered) = oneshot::channel();
             callers.extend((bytes > 0).then_some(answered));
-            Waiting { lane, entry: vec![position as u8; bytes], answer }
+            (lane, Waiting { leader: lane.leader, entry: vec![position as u8; bytes], answer })
         });
-        batches(waiting.collect()).iter().map(|batch| batch.iter().map(|input| input.entry[0]).collect()).collect()
+        batches(waiting).iter().map(|batch| batch.iter().map(|input| input.entry[0]).collect()).collect()
     }
 
     #[test]

@@ -9,12 +9,12 @@ use super::health::Fitness;
 use super::messages::{Said, write};
 use std::time::Duration;
 use tidegate_cell::cell::{CellHandle, Submitted};
+use tidegate_cell::internal::Lookup;
 use tidegate_model::input::{Input, SeatAct, SeatInput};
 use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::wire::{Refused, Request, Service, WireError};
 use tidegate_model::{ContactId, Millis, NodeId, SeatId, Seq, TenantId, codec};
-use tidegate_store::keys::Need;
 use tokio::time::{Instant, timeout};
 
 /// For so long an input is asked again; then whoever gave it must.
@@ -55,7 +55,7 @@ impl Cluster {
             return Box::pin(std::future::ready(Err(BUSY)));
         }
         // At once, wherever that is possible: acts of one connection keep their order.
-        let first = (cluster.has(tenant) && cluster.need(tenant, input).is_none()).then(|| here(cell, tenant, input));
+        let first = cluster.has(tenant).then(|| here(cell, tenant, input));
         let mut entry = Vec::new();
         codec::encode(&mut entry, tenant, input);
         cluster.deliver(tenant, entry, first, here)
@@ -165,9 +165,16 @@ impl Cluster {
         }
     }
 
-    /// The thread that must have a key before this node, leading, can seal an input.
-    fn need(&self, tenant: TenantId, input: &Input<'_>) -> Option<Need> {
-        self.leads().then(|| self.home(tenant))?.inner.depot.keys()?.need(tenant, input)
+    /// Starts to settle the key that this node, leading, lacks for an input. The proposer calls it, and polls the result.
+    pub(super) fn fetch_key_for(self, tenant: TenantId, input: &Input<'_>) -> Option<Lookup<()>> {
+        let home = self.home(tenant);
+        let need = home.inner.depot.keys()?.need(tenant, input)?;
+        let is_own = home.cell() == self.cell();
+        let settling = self
+            .inner
+            .runtime
+            .spawn(async move { if is_own { home.settle(need).await } else { home.settle_for_guest(need).await } });
+        Some(Box::pin(async move { settling.await.unwrap_or(Err(PortError::Closed)) }))
     }
 
     /// Takes an encoded input here.
@@ -176,22 +183,14 @@ impl Cluster {
         Said::of(answer, self.inner.cell.get().map_or(Seq(0), CellHandle::applied))
     }
 
-    /// Gives an encoded input to the cell, behind its key.
+    /// Gives an encoded input to the cell.
     async fn give(&self, entry: &[u8], here: Here) -> Result<Outcome, PortError> {
         if let [super::conditional::MARK, message @ ..] = entry {
             return self.give_if(message).await;
         }
         let Some(cell) = self.inner.cell.get() else { return Err(PortError::AskAgain { leader: None }) };
-        let need = match codec::decode(entry) {
-            Ok(entry) if !self.has(entry.tenant) => return Ok(ELSEWHERE),
-            Ok(entry) => self.need(entry.tenant, &entry.input),
-            Err(error) => return Err(PortError::Invalid { what: format!("input: {error}") }),
-        };
-        if let Some(need) = need {
-            let home = self.home(need.name.tenant);
-            if home.cell() == self.cell() { self.settle(need).await? } else { home.settle_for_guest(need).await? }
-        }
         let submitted = match codec::decode(entry) {
+            Ok(entry) if !self.has(entry.tenant) => return Ok(ELSEWHERE),
             Ok(entry) => here(cell, entry.tenant, &entry.input),
             Err(error) => return Err(PortError::Invalid { what: format!("input: {error}") }),
         };

@@ -422,8 +422,10 @@ impl Cluster {
         let files = Arc::new(GroupFiles::new(group.clone(), site.log.files()));
         let log_files = Arc::clone(&files);
         let (place, runtime) = ((*me, group.clone(), Arc::clone(clocks)), site.consensus.clone());
+        let cluster = Arc::downgrade(&self.inner);
         config
             .with_source(source)
+            .with_key_lookup(move |tenant, input| Self { inner: cluster.upgrade()? }.fetch_key_for(tenant, input))
             .start_replica(*me, disk, sink, files, move |after| Ok(Box::new(Replicated::new(place, log_files, after, runtime)?)))
     }
 
@@ -432,6 +434,7 @@ impl Cluster {
         if let Some(events) = events {
             let _first = self.inner.events.set(events).is_ok();
         }
+        self.start_forwarding(&cell.gauges());
         // Once, by the node that starts.
         let _first = (self.inner.cell.set(cell).is_ok(), self.inner.desks.set(desks).is_ok(), self.inner.texts.set(texts).is_ok());
         for peer in self.others() {

@@ -236,7 +236,7 @@ fn retell(conversation: ConversationId, items: &[TranscriptItem], mut take: impl
             take(since, What::Seat(seat, SeatNotice::Assigned { claim, contact: record.contact, conversation }));
             take(at, What::Seat(seat, SeatNotice::Released { claim }));
         }
-        take(at, What::Item { conversation, n, item, body: body_of(body, item.is_file()).into() });
+        take(at, What::Item { conversation, n, item, body: body_of(body, &item).into() });
         let Some(record) = &mut open else { continue };
         match item {
             Item::Queued { queue } => {

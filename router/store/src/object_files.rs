@@ -14,6 +14,8 @@ use tidegate_model::ids::TenantId;
 /// A directory of objects.
 pub struct ObjectFiles {
     dir: Arc<dyn Directory>,
+    /// Every input is checked against it. Such reads use `read_recursive`, which passes a waiting writer, so that a reader who is
+    /// stopped holds up no other.
     inner: RwLock<Inner>,
     /// Held while files are written, so that readers do not wait for the disk.
     writing: Mutex<()>,
@@ -68,12 +70,12 @@ impl ObjectFiles {
 
     /// The bodies of the objects in a range of names.
     pub(crate) fn bodies(&self, names: RangeInclusive<Name>) -> Vec<Vec<u8>> {
-        self.inner.read().held.range(names).map(|(_, object)| object.body.clone()).collect()
+        self.inner.read_recursive().held.range(names).map(|(_, object)| object.body.clone()).collect()
     }
 
     /// How many objects in a range of names have a body.
     pub(crate) fn count(&self, names: RangeInclusive<Name>) -> usize {
-        self.inner.read().held.range(names).filter(|(_, object)| !object.body.is_empty()).count()
+        self.inner.read_recursive().held.range(names).filter(|(_, object)| !object.body.is_empty()).count()
     }
 
     /// The tenant of each object whose name matches, in order.
@@ -96,13 +98,13 @@ impl ObjectFiles {
 
     /// Whether a range of names has any object.
     pub(crate) fn has_any(&self, names: RangeInclusive<Name>) -> bool {
-        self.inner.read().held.range(names).next().is_some()
+        self.inner.read_recursive().held.range(names).next().is_some()
     }
 }
 
 impl Shelf for ObjectFiles {
     fn read(&self, names: &[Name]) -> Vec<Object> {
-        let inner = self.inner.read();
+        let inner = self.inner.read_recursive();
         names.iter().filter_map(|name| inner.held.get(name).cloned()).collect()
     }
 

@@ -5,6 +5,7 @@
 //! range and a remedy. Defaults suit one node with two cores.
 
 use super::follow::Follower;
+use super::prepare::{FetchKey, FindNumber, Lookup};
 use super::tap::{EntryTap, PassageTap};
 use crate::gauge::Gauges;
 use crate::log_time::{ClockLimits, ClockMode, ClockSource, SystemClock};
@@ -12,8 +13,9 @@ use crate::ports::Sealer;
 use crate::primitive::Arc;
 use std::time::Duration;
 use tidegate_core::Guard;
-use tidegate_model::TenantId;
+use tidegate_model::input::Input;
 use tidegate_model::limits::Limits;
+use tidegate_model::{ConversationId, TenantId};
 
 /// A tenant that must exist once the cell serves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -68,6 +70,8 @@ pub struct CellBuilder {
     pub(crate) events: Option<Arc<dyn EntryTap>>,
     pub(crate) passages: Option<Arc<dyn PassageTap>>,
     pub(crate) sealer: Option<Arc<dyn Sealer>>,
+    pub(crate) find_number: Option<FindNumber>,
+    pub(crate) fetch_key: Option<FetchKey>,
     pub(crate) follower: Option<Arc<dyn Follower>>,
 }
 
@@ -102,6 +106,8 @@ impl Default for CellBuilder {
             events: None,
             passages: None,
             sealer: None,
+            find_number: None,
+            fetch_key: None,
             follower: None,
         }
     }
@@ -181,6 +187,19 @@ impl CellBuilder {
     /// Encrypts messages before they are logged.
     pub fn with_sealer(self, sealer: Arc<dyn Sealer>) -> Self {
         Self { sealer: Some(sealer), ..self }
+    }
+
+    /// Who finds the newest item number of a conversation that the transcript index lacks. It runs on the proposer's thread.
+    pub fn with_number_lookup(
+        self,
+        find: impl Fn(TenantId, ConversationId) -> Option<Lookup<u32>> + Send + Sync + 'static,
+    ) -> Self {
+        Self { find_number: Some(Arc::new(find)), ..self }
+    }
+
+    /// Who gets a key that the sealer lacks for an input. It runs on the proposer's thread.
+    pub fn with_key_lookup(self, fetch: impl Fn(TenantId, &Input<'_>) -> Option<Lookup<()>> + Send + Sync + 'static) -> Self {
+        Self { fetch_key: Some(Arc::new(fetch)), ..self }
     }
 
     /// The read model that follows the log.

@@ -1,6 +1,6 @@
 //! What everybody else holds of a cell: cheap to clone, usable from any thread, with or without a runtime.
 //!
-//! Submissions are wait-free; queries run on the deciding thread between two batches and see a state that no later entry has
+//! Submissions are lock-free; queries run on the deciding thread between two batches and see a state that no later entry has
 //! touched; transcripts may read the disk. The last handle to go closes the intake and the cell ends by itself, cleanly, in
 //! its own time; [`CellHandle::drain`] does the same and waits for it.
 
@@ -23,7 +23,7 @@ use std::future::Future;
 use tidegate_core::{Abode, Tenant};
 use tidegate_matcher::fence::TermFence;
 use tidegate_matcher::ring::PushError;
-use tidegate_model::input::{Admin, Inbound, Input};
+use tidegate_model::input::{Admin, Input};
 use tidegate_model::limits::Limits;
 use tidegate_model::port::{PortError, TranscriptItem};
 use tidegate_model::{ConversationId, Millis, NodeId, Seq, TenantId, Term, Timestamp};
@@ -120,23 +120,14 @@ impl CellHandle {
     /// memory goes on with its numbers.
     pub fn submit(&self, tenant: TenantId, input: &Input<'_>) -> Submitted {
         let front = &self.shared().front;
-        Submitted::new(front.clone(), front.submit(tenant, &self.numbered(tenant, input), Answered::Decided))
+        Submitted::new(front.clone(), front.submit(tenant, input, Answered::Decided, None))
     }
 
     /// As [`Self::submit`], but the future resolves as soon as the input is durable, whatever the deciding thread does: to
     /// `Done` without a contact, because nothing is decided yet.
     pub fn commit(&self, tenant: TenantId, input: &Input<'_>) -> Submitted {
         let front = &self.shared().front;
-        Submitted::new(front.clone(), front.submit(tenant, &self.numbered(tenant, input), Answered::Durable))
-    }
-
-    fn numbered<'a>(&self, tenant: TenantId, input: &Input<'a>) -> Input<'a> {
-        match *input {
-            Input::Inbound(inbound) if inbound.known_n == 0 => {
-                Input::Inbound(Inbound { known_n: self.transcript_head(tenant, inbound.conversation), ..inbound })
-            }
-            other => other,
-        }
+        Submitted::new(front.clone(), front.submit(tenant, input, Answered::Durable, None))
     }
 
     /// Submits an input whose answer nobody waits for.
@@ -144,7 +135,7 @@ impl CellHandle {
     /// # Errors
     /// As [`Self::submit`]; `Ok` means taken, not durable.
     pub fn submit_nowait(&self, tenant: TenantId, input: &Input<'_>) -> Result<(), PortError> {
-        self.shared().front.submit(tenant, &self.numbered(tenant, input), Answered::Never).map(|_| ())
+        self.shared().front.submit(tenant, input, Answered::Never, None).map(|_| ())
     }
 
     /// Creates a tenant with these limits: its first entry. A tenant that exists has its limits changed.
@@ -540,6 +531,12 @@ fn machine_of(machines: &Machines, tenant: TenantId) -> Result<&Tenant, PortErro
         Abode::Away => Err(PortError::AskAgain { leader: None }),
         _ => Ok(machine),
     }
+}
+
+/// As [`CellHandle::submit`], but the input is logged only while this node leads in `term`.
+pub fn submit_in_term(cell: &CellHandle, term: Term, tenant: TenantId, input: &Input<'_>) -> Submitted {
+    let front = &cell.shared().front;
+    Submitted::new(front.clone(), front.submit(tenant, input, Answered::Decided, Some(term)))
 }
 
 /// The hash of the active policy of each tenant that is here and has one, in one query. O(tenants).

@@ -1,14 +1,13 @@
 //! The way in: any thread encodes an input, takes a credit and a reply slot, and pushes into the ring of its class.
 //!
-//! Wait-free for the submitting thread: nothing here blocks, locks or waits for another, but for a short look into the table of keys where
-//! texts are sealed ([`Sealer`]). What cannot be taken comes back as
+//! Lock-free: a submitter that stops anywhere holds up no other. Whatever needs a lock or a disk is left to the proposer (`prepare`).
+//! What cannot be taken comes back as
 //! `Busy` and is counted by cause: the tenant's own share of the front first (so that a noisy tenant is refused before
 //! anybody else is), then the ring, then new contacts while apply is behind. It refuses to know what comes of an input.
 
 use super::admission::Door;
 use super::config::CellBuilder;
 use super::{Intake, RefusedInputs};
-use crate::ports::Sealer;
 use crate::primitive::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
 use crate::primitive::{Arc, Instant, Mutex, PoisonError};
 use std::collections::BTreeMap;
@@ -28,7 +27,7 @@ use tidegate_model::limits::BODY_BYTES_MAX;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::PortError;
 use tidegate_model::task::{Task, TaskAction};
-use tidegate_model::{Millis, NodeId, TenantId};
+use tidegate_model::{Millis, NodeId, TenantId, Term};
 
 /// Longest entry that is taken, in bytes: the journal's own limit of a payload.
 pub const ENTRY_BYTES_MAX: usize = 1 << 20;
@@ -74,6 +73,8 @@ pub(crate) struct Submission {
     pub bytes: Vec<u8>,
     pub reply: Option<Reply>,
     pub submitted: Instant,
+    /// The only term in which it may be logged.
+    pub term: Option<Term>,
     /// Comes back when the proposer has put the entry into a batch.
     pub credit: Credit,
 }
@@ -100,7 +101,6 @@ pub(crate) struct Front {
     has_others: AtomicBool,
     share: usize,
     refused: [AtomicU64; 3],
-    sealer: Option<Arc<dyn Sealer>>,
 }
 
 const OPEN: u8 = 0;
@@ -131,7 +131,6 @@ impl Front {
             has_others: AtomicBool::new(false),
             share: config.front_per_tenant,
             refused: Default::default(),
-            sealer: config.sealer.clone(),
         };
         (front, [a, b, c])
     }
@@ -264,7 +263,13 @@ impl Front {
     }
 
     /// Submits; `answered` says when the caller wants to hear of it.
-    pub fn submit(&self, tenant: TenantId, input: &Input<'_>, answered: Answered) -> Result<Option<Waiting>, PortError> {
+    pub fn submit(
+        &self,
+        tenant: TenantId,
+        input: &Input<'_>,
+        answered: Answered,
+        term: Option<Term>,
+    ) -> Result<Option<Waiting>, PortError> {
         match self.intake.load(Ordering::Acquire) {
             OPEN => {}
             NO_NEW_CONTACTS => {
@@ -298,7 +303,7 @@ impl Front {
             (None, Input::Move(MoveAct::Import { .. })) => self.open_door_as(tenant, Abode::Away),
             (None, _) => return Err(PortError::Unknown),
         };
-        let mut bytes = encode(tenant, input)?;
+        let bytes = encode(tenant, input)?;
         let class = match codec::precedence(&bytes) {
             Precedence::First => 0,
             Precedence::Second => 1,
@@ -312,10 +317,7 @@ impl Front {
                 None => return Err(self.busy(1)),
             },
         };
-        if let Some(sealer) = &self.sealer {
-            sealer.seal(tenant, input, &mut bytes)?;
-        }
-        let submission = Submission { bytes, reply, submitted: Instant::now(), credit };
+        let submission = Submission { bytes, reply, submitted: Instant::now(), term, credit };
         match self.rings[class].push(submission) {
             Ok(()) => Ok(waiting),
             Err(tidegate_matcher::ring::PushError::Full(_)) => Err(self.busy(1)),

@@ -55,6 +55,7 @@ mod log;
 mod machines;
 mod memory;
 mod park;
+pub(crate) mod prepare;
 mod propose;
 mod recover;
 mod scrubber;

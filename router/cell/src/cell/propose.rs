@@ -22,6 +22,7 @@ use super::ingress::{Reply, Submission};
 use super::leader_term::{Accession, Step};
 use super::log::{CellLog, Turn};
 use super::park::Parker;
+use super::prepare::Preparer;
 use super::shared::Shared;
 use super::snapshotter::Vault;
 use super::stages::{Stage, between};
@@ -42,6 +43,9 @@ const CLASSES: [Precedence; 3] = [Precedence::First, Precedence::Second, Precede
 const NAP_MAX: Duration = Duration::from_millis(500);
 /// A due tenant is ticked although other entries wait, but not more often than this.
 const TICK_AFTER: Millis = Millis(10);
+/// While a batch gathers, how often the rings are read for inputs that need a key, and the shortest time between two reads.
+const LOOKS_FOR_KEYS: u32 = 3;
+const LOOK_MIN: Duration = Duration::from_millis(2);
 /// With so many batches in front of apply the next ones come slower and larger; how slow they may become.
 const SPARE_FROM: usize = 128;
 const SPACING_MAX: Duration = Duration::from_millis(400);
@@ -56,6 +60,7 @@ pub(crate) struct Proposer {
     post: Post,
     /// The term in which it led last.
     led: Option<Term>,
+    preparer: Preparer,
     fair: Fair<Submission>,
     drained: Vec<Submission>,
     tenants: BTreeMap<TenantId, Own>,
@@ -131,6 +136,7 @@ impl Proposer {
             ahead: config.batches_ahead,
         };
         Self {
+            preparer: Preparer::new(config, Arc::clone(&shared.transcripts)),
             shared,
             log,
             vault,
@@ -165,7 +171,7 @@ impl Proposer {
             if let Err(error) = self.listen() {
                 return self.failed(&error, None);
             }
-            let ended = self.drain();
+            let ended = self.drain(&parker);
             if self.post != Post::Leads {
                 // Log time is read all the same: it goes on from here when this node leads.
                 self.shared.clock.now();
@@ -191,7 +197,9 @@ impl Proposer {
             if !ended && !gathering.is_zero() && self.fair.waiting() < self.limits.entries / 2 {
                 // A push does not wake us: the whole wait is for company. A commit does, because its callers wait for it.
                 if !self.log.poll_news(&mut parker.context()) {
-                    parker.park(Some(gathering));
+                    // An input that lacks its key should have it by the time of the batch.
+                    let looks = if self.preparer.fetches_keys() { LOOKS_FOR_KEYS } else { 1 };
+                    parker.park(Some(gathering.min((self.pace.span() / looks).max(LOOK_MIN))));
                 }
                 continue;
             }
@@ -332,7 +340,7 @@ impl Proposer {
 
     /// Whoever waits here waits in vain: the answer that nobody gives says whom to ask.
     fn turn_away(&mut self) {
-        self.fair.drain().for_each(drop);
+        self.fair.drain().chain(self.preparer.drain()).for_each(drop);
     }
 
     fn pass(&mut self, step: Step) {
@@ -351,34 +359,39 @@ impl Proposer {
     }
 
     /// Moves what stands in the rings into the fair queues; true when the rings are closed and empty.
-    fn drain(&mut self) -> bool {
+    fn drain(&mut self, parker: &Parker) -> bool {
         let mut ended = true;
+        let mut drained = std::mem::take(&mut self.drained);
         for (ring, class) in self.rings.iter_mut().zip(CLASSES) {
             let room = self.limits.front.saturating_sub(self.fair.len(class));
             if room > 0 {
-                ring.pop_batch(&mut self.drained, room);
-            }
-            for submission in self.drained.drain(..) {
-                let tenant = codec::tenant(&submission.bytes).unwrap_or_default();
-                let bytes = submission.bytes.len();
-                self.fair.push(class, tenant, submission, bytes);
+                ring.pop_batch(&mut drained, room);
             }
             if ended {
-                match ring.try_pop() {
-                    Pop::Closed => {}
-                    Pop::Empty => ended = false,
-                    Pop::Value(submission) => {
-                        // One above the room, for a moment: it was popped by the look for the end.
-                        let tenant = codec::tenant(&submission.bytes).unwrap_or_default();
-                        let bytes = submission.bytes.len();
-                        self.fair.push(class, tenant, submission, bytes);
-                        ended = false;
-                    }
-                }
+                let last = ring.try_pop();
+                ended = matches!(last, Pop::Closed);
+                // One above the room, for a moment: it was popped by the look for the end.
+                drained.extend(last.value());
             }
+        }
+        drained.drain(..).for_each(|submission| self.admit(submission));
+        self.drained = drained;
+        self.preparer.poll(&mut parker.context(), |submission| enqueue(&mut self.fair, submission));
+        if ended {
+            self.preparer.drain().for_each(drop);
         }
         self.shared.publish_waiting(CLASSES.map(|class| self.fair.len(class) as u64));
         ended
+    }
+
+    /// Only what is prepared enters the fair queues. The caller of a dropped submission is told whom to ask.
+    fn admit(&mut self, submission: Submission) {
+        if self.post == Post::Leads
+            && submission.term.is_none_or(|term| term == self.shared.term())
+            && let Some(ready) = self.preparer.add(submission)
+        {
+            enqueue(&mut self.fair, ready);
+        }
     }
 
     fn own(&mut self, tenant: TenantId) -> &mut Own {
@@ -442,16 +455,9 @@ impl Proposer {
 
     fn sleep(&mut self, parker: &Parker) {
         let mut cx = parker.context();
-        for (ring, class) in self.rings.iter_mut().zip(CLASSES) {
-            match ring.poll_pop(&mut cx) {
-                std::task::Poll::Pending => {}
-                std::task::Poll::Ready(None) => {}
-                std::task::Poll::Ready(Some(submission)) => {
-                    let tenant = codec::tenant(&submission.bytes).unwrap_or_default();
-                    let bytes = submission.bytes.len();
-                    self.fair.push(class, tenant, submission, bytes);
-                    return;
-                }
+        for place in 0..self.rings.len() {
+            if let std::task::Poll::Ready(Some(submission)) = self.rings[place].poll_pop(&mut cx) {
+                return self.admit(submission);
             }
         }
         if self.log.poll_news(&mut cx) {
@@ -523,7 +529,7 @@ impl Proposer {
             }
         }
         for submission in taken.drain(..) {
-            let Submission { bytes, reply, submitted, credit } = submission;
+            let Submission { bytes, reply, submitted, credit, .. } = submission;
             let carried = place(self, bytes, reply, Some(submitted));
             entries.push(carried);
             drop(credit);
@@ -577,7 +583,7 @@ impl Proposer {
         for carried in batch.into_iter().flat_map(|batch| batch.entries) {
             told(carried.reply);
         }
-        for submission in self.fair.drain() {
+        for submission in self.fair.drain().chain(self.preparer.drain()) {
             told(submission.reply);
         }
         // The rings are closed; a push that was accepted before may still be on its way in.
@@ -596,6 +602,12 @@ impl Proposer {
         // The deciding thread lives as long as this ring: queries and transcripts are still served.
         self.shared.await_release();
     }
+}
+
+fn enqueue(fair: &mut Fair<Submission>, submission: Submission) {
+    let bytes = &submission.bytes;
+    let (class, tenant, length) = (codec::precedence(bytes), codec::tenant(bytes).unwrap_or_default(), bytes.len());
+    fair.push(class, tenant, submission, length);
 }
 
 fn encoded(tenant: TenantId, input: &Input<'_>) -> Vec<u8> {

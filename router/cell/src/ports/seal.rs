@@ -1,6 +1,6 @@
 //! The seam to whoever encrypts what people say, before it is logged and before anything decides.
 //!
-//! The submitting thread has the texts of its entry sealed ([`Sealer::seal`]), the proposer has the keys made durable before the batch that
+//! The proposer has the texts of each entry sealed ([`Sealer::seal`]), and the keys made durable before the batch that
 //! needs them ([`Sealer::make_durable`]), readers of transcripts have texts opened ([`Sealer::open`]). What lies between, the deciding code
 //! and every replay of the log included, sees sealed bytes alone; so a replay decides the same when keys are gone. The cell refuses to know
 //! keys (`tidegate_store::keys`). A seat names a claim and no conversation: the sealer hears outputs, to know whose it is.
@@ -15,7 +15,7 @@ use tidegate_model::{ClaimId, ConversationId, TenantId};
 /// See the module head. Called from any thread.
 pub trait Sealer: Send + Sync + 'static {
     /// Seals the texts of an input in its encoded entry. The same input gives the same bytes for as long as its key lives: by them
-    /// repetitions are known. It must not wait for a disk.
+    /// repetitions are known. The cell logs nothing while it runs.
     ///
     /// # Errors
     /// Then the input is not taken.

@@ -26,6 +26,7 @@ use thread::{ELSEWHERE, Thread};
 use tidegate_model::codec;
 use tidegate_model::file::{FileFacts, FileHash, FileRef};
 use tidegate_model::input::{Inbound, InboundAct, Input, SeatAct, SeatInput};
+use tidegate_model::internal::behaviour::{self, Step};
 use tidegate_model::output::{Item, Output};
 use tidegate_model::port::{ERASED, TranscriptItem};
 use tidegate_model::task::Task;
@@ -162,8 +163,8 @@ impl Transcripts {
         max: usize,
     ) -> Option<Option<Vec<TranscriptItem>>> {
         let left = Cell::new(RECENT_BYTES_MAX);
-        let found = self.read_with(tenant, conversation, after, max, |index, position, is_file| {
-            let body = index.tail.body(position, is_file).ok_or(LogError::NotKept { position })?;
+        let found = self.read_with(tenant, conversation, after, max, |index, position, item| {
+            let body = index.tail.body(position, item).ok_or(LogError::NotKept { position })?;
             left.set(left.get().checked_sub(body.len()).ok_or(LogError::NotKept { position })?);
             Ok(body)
         });
@@ -176,7 +177,7 @@ impl Transcripts {
         conversation: ConversationId,
         after: u32,
         max: usize,
-        body_at: impl Fn(&Self, u64, bool) -> Result<Arc<[u8]>, LogError>,
+        body_at: impl Fn(&Self, u64, &Item) -> Result<Arc<[u8]>, LogError>,
     ) -> Result<Option<Vec<TranscriptItem>>, LogError> {
         let (others, max) = (self.others(tenant), max.min(READ_MAX));
         let (from, most) = if others.is_empty() { (after, max) } else { (0, usize::MAX) };
@@ -190,7 +191,7 @@ impl Transcripts {
             let body = match found.position {
                 None => Arc::from(GONE),
                 Some(position) => {
-                    let body = body_at(index, position, found.item.is_file())?;
+                    let body = body_at(index, position, &found.item)?;
                     if self.sealer.as_ref().is_some_and(|sealer| sealer.lacks(tenant, conversation, &found.item, &body)) {
                         return Err(LogError::Elsewhere);
                     }
@@ -222,7 +223,7 @@ impl Transcripts {
         parts.sort_by_key(|(_, (at, _))| *at);
         for (index, (_, positions)) in parts.into_iter().rev() {
             for position in positions.into_iter().rev() {
-                let body = self.opened(tenant, &Item::FileFromCustomer, index.body(position, true)?);
+                let body = self.opened(tenant, &Item::FileFromCustomer, index.body(position, &Item::FileFromCustomer)?);
                 if let Ok(file) = FileRef::decode(&body, 0)
                     && file.hash == hash
                 {
@@ -248,7 +249,7 @@ impl Transcripts {
             };
             for ((tenant, conversation), positions) in places {
                 for position in positions {
-                    let body = self.body(position, true)?;
+                    let body = self.body(position, &Item::FileFromCustomer)?;
                     if *self.opened(TenantId(tenant), &Item::FileFromCustomer, Arc::clone(&body)) == *ERASED {
                         continue;
                     }
@@ -298,11 +299,11 @@ impl Transcripts {
         }
     }
 
-    fn body(&self, position: u64, is_file: bool) -> Result<Arc<[u8]>, LogError> {
+    fn body(&self, position: u64, item: &Item) -> Result<Arc<[u8]>, LogError> {
         if position == ELSEWHERE {
             return Err(LogError::Elsewhere);
         }
-        if let Some(body) = self.tail.body(position, is_file) {
+        if let Some(body) = self.tail.body(position, item) {
             return Ok(body);
         }
         let files = self.files.read().unwrap_or_else(PoisonError::into_inner);
@@ -310,7 +311,7 @@ impl Transcripts {
             return Err(LogError::Failed { what: "the cell has stopped".to_owned() });
         };
         match files.read(position) {
-            Ok(entry) => Ok(Arc::from(body_of(&entry, is_file))),
+            Ok(entry) => Ok(Arc::from(body_of(&entry, item))),
             Err(LogError::NotKept { .. }) => Ok(Arc::from(GONE)),
             Err(error) => Err(error),
         }
@@ -383,15 +384,19 @@ impl Transcripts {
     }
 }
 
-/// The body of a message's entry, or what a file's entry says of it; empty for every other entry. An e-mail has both.
+/// An item's body in its entry: a message's text, or what is said of a file. An e-mail has both, and a behaviour's step has several.
 #[doc(hidden)]
-pub fn body_of(entry: &[u8], is_file: bool) -> &[u8] {
+pub fn body_of<'a>(entry: &'a [u8], item: &Item) -> &'a [u8] {
     match codec::decode(entry).map(|entry| entry.input) {
+        Ok(input @ Input::Inbound(Inbound { act: InboundAct::Step(_), .. })) => {
+            let mut inputs = Step::of(&input).into_iter().flat_map(|step| step.inputs());
+            inputs.find_map(|input| behaviour::text_of(&input.act).filter(|(made, _)| made == item)).map_or(GONE, |(_, text)| text)
+        }
         Ok(
             Input::Inbound(Inbound { act: InboundAct::Mail { mail, .. }, .. })
             | Input::Seat(SeatInput { act: SeatAct::SendMail { mail, .. } | SeatAct::ForwardMail { mail, .. }, .. }),
         ) => {
-            if is_file {
+            if item.is_file() {
                 mail.file
             } else {
                 mail.text

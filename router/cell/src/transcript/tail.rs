@@ -6,6 +6,7 @@
 use super::body_of;
 use crate::primitive::{Arc, Mutex, PoisonError};
 use std::collections::VecDeque;
+use tidegate_model::output::Item;
 
 /// What an entry costs beside its bytes.
 const OVERHEAD: usize = 48;
@@ -51,16 +52,16 @@ impl Tail {
     }
 
     /// The body at a position, when it is still here.
-    pub fn body(&self, position: u64, is_file: bool) -> Option<Arc<[u8]>> {
+    pub fn body(&self, position: u64, item: &Item) -> Option<Arc<[u8]>> {
         let kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         let at = kept.entries.binary_search_by_key(&position, |(at, _)| *at).ok()?;
-        Some(Arc::from(body_of(&kept.entries[at].1, is_file)))
+        Some(Arc::from(body_of(&kept.entries[at].1, item)))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{OVERHEAD, Tail};
+    use super::{Item, OVERHEAD, Tail};
     use tidegate_model::codec::encode;
     use tidegate_model::input::{Inbound, InboundAct, Input};
     use tidegate_model::{AccountId, ConversationId, CustomerId, EventId, TenantId};
@@ -85,14 +86,14 @@ mod tests {
         let cost = message(b"12345678").len() + OVERHEAD;
         let tail = Tail::new(3 * cost);
         tail.add((1..=4).map(|n| (n * 10, message(format!("body {n:03}").as_bytes()))));
-        assert_eq!(tail.body(10, false), None);
+        assert_eq!(tail.body(10, &Item::FromCustomer), None);
         for n in 2..=4_u64 {
-            assert_eq!(tail.body(n * 10, false).as_deref(), Some(format!("body {n:03}").as_bytes()));
+            assert_eq!(tail.body(n * 10, &Item::FromCustomer).as_deref(), Some(format!("body {n:03}").as_bytes()));
         }
-        assert_eq!(tail.body(25, false), None);
+        assert_eq!(tail.body(25, &Item::FromCustomer), None);
         assert_eq!(tail.gauge(), (3 * cost as u64, 3 * cost as u64));
         tail.add(std::iter::once((50, message(&vec![b'x'; 10 * cost]))));
-        assert_eq!(tail.body(50, false), None, "one that is longer than the bound is not kept and drives nobody out");
-        assert!(tail.body(40, false).is_some());
+        assert_eq!(tail.body(50, &Item::FromCustomer), None, "one that is longer than the bound is not kept and drives nobody out");
+        assert!(tail.body(40, &Item::FromCustomer).is_some());
     }
 }

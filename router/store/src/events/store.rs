@@ -415,21 +415,6 @@ impl Events {
         self.inner.shelf.read(cursor, &mut |of| of == tenant, events_max, bytes_max, durable)
     }
 
-    /// As [`Self::read`], but finds only which tenants have events, and whether there is more to read.
-    ///
-    /// # Errors
-    /// [`ReadEventsError`].
-    #[doc(hidden)]
-    pub fn read_tenants(&self, cursor: &mut Cursor, bytes_max: usize) -> Result<(BTreeSet<TenantId>, bool), ReadEventsError> {
-        let (durable, mut tenants) = (Seq(self.inner.shared.durable.load(Ordering::Acquire)), BTreeSet::new());
-        let mut note = |tenant| {
-            tenants.insert(tenant);
-            false
-        };
-        let page = self.inner.shelf.read(cursor, &mut note, usize::MAX, bytes_max, durable)?;
-        Ok((tenants, page.more))
-    }
-
     /// Lets events expire by no later time than this, because the clock may have jumped.
     #[doc(hidden)]
     pub fn trust_time_until(&self, time: Timestamp) {
