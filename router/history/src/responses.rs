@@ -4,7 +4,7 @@
 
 use crate::read::{Labels, item_of};
 use crate::report::{ACCEPTED, ROWS_MAX, ReportQuery, too_large};
-use crate::rows::{CONTACT, Contact};
+use crate::rows::{CONTACT, Contact, conversation_text};
 use crate::search::{Conditions, ids_within};
 use crate::sql::{Db, params};
 use crate::timeline::{Author, Timeline};
@@ -17,7 +17,7 @@ use tidegate_model::output::Item;
 use tidegate_model::policy::Policy;
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::record::{Direction, Exit};
-use tidegate_model::{Millis, QueueName, SeatId, TenantId, Timestamp};
+use tidegate_model::{AccountId, Millis, QueueName, SeatId, TenantId, Timestamp};
 
 /// Contacts that one report may cover.
 const CONTACTS_MAX: usize = 1_000_000;
@@ -256,16 +256,24 @@ fn stories(
 }
 
 /// Gives `take` the open contacts and tickets that meet the query's filters, whenever they began. One whose last agent was
-/// removed has no agent. Blocking.
+/// removed has no agent. A ticket has the account through which its customer writes. Blocking.
 ///
 /// # Errors
 /// The database cannot be read.
 pub fn open_stories(history: &History, tenant: TenantId, query: &ReportQuery, mut take: impl FnMut(Story)) -> Result<(), Error> {
     let labels = history.labels(tenant)?;
     history.read(|db| {
-        let wanted = query.filtered(tenant, ACCEPTED);
+        let wanted = ReportQuery { accounts: None, ..query.clone() }.filtered(tenant, ACCEPTED);
         let sql = format!("SELECT {} FROM contact WHERE {} AND ended_ms IS NULL", *CONTACT, wanted.sql);
-        for contacts in db.all(&sql, wanted.params, Contact::read)?.chunks(BATCH) {
+        let mut open = db.all(&sql, wanted.params, Contact::read)?;
+        for contact in &mut open {
+            let Some((.., from)) = contact.ticket else { continue };
+            let sql = "SELECT account FROM contact WHERE tenant = ?1 AND conversation = ?2 ORDER BY id DESC LIMIT 1";
+            let account = db.all(sql, params![tenant.0, conversation_text(from)], |row| AccountId(row.int(0) as u32))?.pop();
+            contact.account = account.unwrap_or(contact.account);
+        }
+        open.retain(|contact| query.accounts.as_ref().is_none_or(|accounts| accounts.contains(&contact.account)));
+        for contacts in open.chunks(BATCH) {
             for link in with_items(db, tenant, contacts.to_vec())? {
                 let mut story = history.story(db, tenant, &labels, vec![link])?;
                 if labels.former.at(story.contact.agent, story.agent_since).is_some() {

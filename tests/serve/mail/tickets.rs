@@ -55,6 +55,9 @@ async fn a_visitors_answer_by_mail_is_one_piece_of_work_and_overdue_until_it_is_
     let rows = overdue();
     assert_eq!((rows.as_array().map(Vec::len), &rows[0]["conversation"]), (Some(1), &json!(ticket.conversation)), "{rows}");
     assert!(rows[0]["ticket_due"].is_string(), "{rows}");
+    let of_channel = |kind| crate::serve::history::get(&shop.node.base(), &format!("reports/overdue?within_s=0&channel={kind}"));
+    let listed = ["web", "email"].map(|kind| of_channel(kind)["rows"].as_array().map(Vec::len));
+    assert_eq!(listed, [Some(1), Some(0)], "it has the channel of its customer's conversation");
     assert_eq!(shop.items(&claim.conversation).iter().filter(|item| item["item"] == "began").count(), 1);
 
     soon("a reply", desk.send_text(&woken.claim, "It is on its way.")).await;
