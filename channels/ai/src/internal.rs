@@ -1,7 +1,7 @@
 //! Shared with other Tidegate crates only; not covered by the compatibility promise.
 
+pub use crate::conversation_review::ConversationReview;
 use crate::machine::AiAgent;
-use crate::overseer::Overseer;
 use crate::rim::{self, AiError, Ports};
 use std::sync::Arc;
 use tidegate_model::QueueName;
@@ -38,11 +38,6 @@ pub async fn serve_within(
 /// The router took no command.
 pub async fn hand_over_all(ports: &Ports, people: QueueName, log: &LogNote) -> Result<(), PortError> {
     rim::hand_over_all(ports, people, log).await
-}
-
-/// Whether anything can become overdue without a further message.
-pub fn has_deadlines(overseer: &Overseer) -> bool {
-    overseer.has_deadlines()
 }
 
 /// The entries of all of an agent's FAQs.

@@ -18,6 +18,7 @@
 mod answerer;
 mod answering;
 mod choices;
+mod conversation_review;
 mod embedder;
 pub mod explain;
 pub mod gate;

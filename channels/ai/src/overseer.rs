@@ -4,8 +4,9 @@
 //! them). What was found before stands in the transcript and is not told again. It refuses to know ports and clocks: whoever drives it brings
 //! items and moments.
 
+use crate::conversation_review::ConversationReview;
 use std::collections::{BTreeMap, BTreeSet};
-use tidegate_answers::review::{Figures, Finding, Message, Reviewer, Severity, Side, Watch};
+use tidegate_answers::review::{Finding, Reviewer, Severity, Side};
 use tidegate_model::output::{Gravity, Item};
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::{ConversationId, ReasonName, Timestamp};
@@ -47,9 +48,7 @@ pub struct Alert {
 /// One conversation.
 #[derive(Debug)]
 struct Open {
-    watch: Watch,
-    /// The newest item that was read.
-    n: u32,
+    review: ConversationReview,
     due_ms: Option<u64>,
 }
 
@@ -57,7 +56,6 @@ struct Open {
 #[derive(Debug)]
 pub struct Overseer {
     reviewer: Reviewer,
-    figures: Figures,
     open: BTreeMap<ConversationId, Open>,
     due: BTreeSet<(u64, ConversationId)>,
 }
@@ -65,13 +63,12 @@ pub struct Overseer {
 impl Overseer {
     /// One that has read nothing.
     pub fn new(reviewer: Reviewer) -> Self {
-        let figures = Figures::new(&reviewer);
-        Self { reviewer, figures, open: BTreeMap::new(), due: BTreeSet::new() }
+        Self { reviewer, open: BTreeMap::new(), due: BTreeSet::new() }
     }
 
     /// The newest item of a conversation that was read; 0 for none.
     pub fn read_up_to(&self, conversation: ConversationId) -> u32 {
-        self.open.get(&conversation).map_or(0, |open| open.n)
+        self.open.get(&conversation).map_or(0, |open| open.review.read_up_to())
     }
 
     /// Takes the next items of a conversation, all that there are. Gives what they show to be wrong and no item names yet.
@@ -81,36 +78,15 @@ impl Overseer {
         items: &[TranscriptItem],
         is_machine: impl Fn(tidegate_model::SeatId) -> bool,
     ) -> Vec<(Timestamp, Alert)> {
-        let (reviewer, figures) = (&self.reviewer, &mut self.figures);
-        let open = self.open.entry(conversation).or_insert_with(|| Open { watch: Watch::new(reviewer), n: 0, due_ms: None });
-        let (mut found, mut told) = (Vec::new(), BTreeSet::new());
-        let before = open.n;
-        for item in items.iter().filter(|item| item.n > before) {
-            open.n = item.n;
-            if let Item::Flagged { rule, shows, .. } = item.item {
-                told.insert((rule, shows));
-            }
-            let findings = match heard(&item.item, &is_machine) {
-                Some(Heard::Message(side)) => {
-                    let Some(text) = std::str::from_utf8(&item.body).ok().filter(|text| !text.is_empty()) else { continue };
-                    open.watch.message(reviewer, &Message { number: item.n, at_ms: item.at.0, side, text }, figures)
-                }
-                Some(Heard::AgentCame) => {
-                    open.watch.agent_came(item.at.0);
-                    continue;
-                }
-                Some(Heard::Ended) => std::mem::replace(&mut open.watch, Watch::new(reviewer)).end(reviewer, item.at.0, figures),
-                None => continue,
-            };
-            found.extend(findings.iter().map(|finding| (item.at, alert(reviewer, finding))));
+        let open =
+            self.open.entry(conversation).or_insert_with(|| Open { review: ConversationReview::new(&self.reviewer), due_ms: None });
+        let mut found = Vec::new();
+        for item in items {
+            found.extend(open.review.read(&self.reviewer, item, &is_machine).into_iter().map(|alert| (item.at, alert)));
         }
-        found.retain(|(_, alert)| !told.contains(&(alert.rule, alert.shows)));
+        found.retain(|(_, alert)| open.review.is_new(alert));
         self.arm(conversation);
         found
-    }
-
-    pub(crate) fn has_deadlines(&self) -> bool {
-        !self.due.is_empty()
     }
 
     /// Conversations in which something is overdue at a moment.
@@ -121,8 +97,7 @@ impl Overseer {
     /// What is overdue in a conversation of which everything up to this moment was read.
     pub fn tick(&mut self, conversation: ConversationId, now: Timestamp) -> Vec<Alert> {
         let Some(open) = self.open.get_mut(&conversation) else { return Vec::new() };
-        let found = open.watch.tick(&self.reviewer, now.0, &mut self.figures);
-        let found = found.iter().map(|finding| alert(&self.reviewer, finding)).collect();
+        let found = open.review.tick(&self.reviewer, now);
         self.arm(conversation);
         found
     }
@@ -136,7 +111,7 @@ impl Overseer {
 
     fn arm(&mut self, conversation: ConversationId) {
         let Some(open) = self.open.get_mut(&conversation) else { return };
-        let due_ms = open.watch.next_deadline_ms(&self.reviewer);
+        let due_ms = open.review.next_deadline(&self.reviewer).map(|at| at.0);
         if let Some(before) = std::mem::replace(&mut open.due_ms, due_ms) {
             self.due.remove(&(before, conversation));
         }
@@ -144,7 +119,7 @@ impl Overseer {
     }
 }
 
-fn alert(reviewer: &Reviewer, finding: &Finding) -> Alert {
+pub(crate) fn alert(reviewer: &Reviewer, finding: &Finding) -> Alert {
     let gravity = match finding.severity {
         Severity::Notice => Gravity::Notice,
         Severity::Minor => Gravity::Minor,

@@ -8,6 +8,7 @@ mod retry;
 
 pub mod actors;
 pub mod admission;
+pub mod behaviour;
 pub mod blobs;
 mod commit;
 mod compat;
@@ -114,7 +115,13 @@ pub mod internal {
         node.task_data_from(tenant, conversation, contact, n).await
     }
 
+    pub use crate::actors::dispatch::Outputs;
     pub use crate::node::growth::grow_tenant;
+
+    /// A cell's items, decisions, agents' notices and ended contacts from now on.
+    pub fn subscribe(node: &crate::node::NodeHandle) -> tokio::sync::broadcast::Receiver<Outputs> {
+        node.live().subscribe()
+    }
 
     /// Creates a tenant in the cell that a configuration names.
     pub async fn create_tenant_in(

@@ -19,6 +19,14 @@ use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_model::input::Inbound;
 use tidegate_model::name::ReasonName;
 use tidegate_model::output::{Moved, Output, SeatNotice};
+use tokio::sync::broadcast;
+
+/// A subscriber that is more chunks behind is told that it has missed some.
+const FEED_CHUNKS: usize = 1 << 12;
+const FEED_CHUNK_OUTPUTS: usize = 64;
+
+/// Consecutive outputs of one tenant.
+pub type Outputs = (TenantId, Arc<[Output]>);
 
 /// Counts of one tenant since the start.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -36,8 +44,9 @@ pub struct ContactCounts {
 }
 
 /// What the dispatcher leaves for readers.
-#[derive(Default)]
 pub(crate) struct Shared {
+    /// Items, decisions, agents' notices and ended contacts, while somebody subscribes.
+    pub(crate) feed: broadcast::Sender<Outputs>,
     counts: DashMap<TenantId, ContactCounts>,
     policies: DashMap<TenantId, [u8; 32]>,
     pub(crate) engaged: OnceLock<Engaged>,
@@ -46,7 +55,27 @@ pub(crate) struct Shared {
 /// Told the conversation of every offer and assignment.
 pub(crate) type Engaged = Box<dyn Fn(TenantId, ConversationId) + Send + Sync>;
 
+impl Default for Shared {
+    fn default() -> Self {
+        let feed = broadcast::Sender::new(FEED_CHUNKS);
+        Self { feed, counts: DashMap::new(), policies: DashMap::new(), engaged: OnceLock::new() }
+    }
+}
+
 impl Shared {
+    fn publish(&self, tenant: TenantId, outputs: &[Output]) {
+        if self.feed.receiver_count() == 0 {
+            return;
+        }
+        let is_wanted = |output: &&Output| {
+            matches!(output, Output::Transcript { .. } | Output::Decision(_) | Output::Seat { .. } | Output::Contact(_))
+        };
+        let wanted: Vec<Output> = outputs.iter().filter(is_wanted).cloned().collect();
+        for chunk in wanted.chunks(FEED_CHUNK_OUTPUTS) {
+            let _nobody_listens = self.feed.send((tenant, chunk.into()));
+        }
+    }
+
     pub(crate) fn contacts(&self) -> Vec<(TenantId, ContactCounts)> {
         let mut rows: Vec<_> = self.counts.iter().map(|row| (*row.key(), row.value().clone())).collect();
         rows.sort_by_key(|(tenant, _)| *tenant);
@@ -175,6 +204,7 @@ impl CellSink for Dispatcher {
             self.output(tenant, output);
         }
         self.deliveries.hand_over(&mut self.due);
+        self.shared.publish(tenant, outputs);
     }
 
     fn asked(&mut self, _: TenantId, inbound: &Inbound<'_>) {

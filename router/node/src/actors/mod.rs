@@ -15,7 +15,7 @@
 mod cell_port;
 mod conversation;
 mod delivery;
-mod dispatch;
+pub(crate) mod dispatch;
 mod outbox;
 mod root;
 mod rows;
@@ -257,6 +257,11 @@ impl Live {
         let inner = &self.inner;
         let (standings, tallies) = (inner.standings.feed(), inner.tallies.feed());
         Dispatcher::new(inner.tree.clone(), Arc::clone(&inner.dispatch), standings, tallies, inner.deliveries.clone())
+    }
+
+    /// The outputs from now on, on a follower as on the leader.
+    pub(crate) fn subscribe(&self) -> tokio::sync::broadcast::Receiver<dispatch::Outputs> {
+        self.inner.dispatch.feed.subscribe()
     }
 
     /// Has `engaged` told the conversation of every offer and assignment; once. It must not block.

@@ -16,6 +16,7 @@ mod bootstrap;
 pub(crate) mod builder;
 mod catalogue;
 mod cells;
+mod conversation;
 mod delivery;
 mod erase;
 mod events;
@@ -24,7 +25,7 @@ pub(crate) mod lifecycle;
 mod members;
 mod places;
 mod policy;
-mod ports;
+pub(crate) mod ports;
 pub(crate) mod removal;
 mod returning;
 pub(crate) mod seat_views;
@@ -38,6 +39,7 @@ pub use crate::compat::{Node, NodeConfig};
 pub use accounts::AccountStatus;
 pub use bootstrap::{BootstrapError, TenantConfig};
 pub use cells::Cells;
+pub use conversation::{Conversation, Subscription};
 pub use erase::Erased;
 pub use events::EVENT_STREAMS_MAX;
 pub use policy::{ActivateError, ActivePolicy, IfActive, PolicyText};
@@ -170,7 +172,6 @@ struct Inner {
     archive: OnceLock<Arc<dyn Archive>>,
     blocklist: OnceLock<blocking::Blocklist>,
     beside_lists: OnceLock<seat_views::SeatVersion>,
-    returning: returning::Returning,
     other_shards: OnceLock<transfer::ReadOtherShard>,
     draining: AtomicBool,
     started: Instant,
@@ -223,6 +224,10 @@ fn start_with(
             let counted = keys.clone();
             gauges.register("keys", u64::from(KEYS_MAX), move || Some(counted.len()));
         }
+        // The node is made from its cell, so the cell learns of it later.
+        let started_node = Arc::new(OnceLock::<WeakNode>::new());
+        let weak = Arc::clone(&started_node);
+        cell = cell.with_number_lookup(move |tenant, conversation| weak.get()?.upgrade()?.find_number(tenant, conversation));
         let live = Live::new(live, &gauges);
         if let Some(withhold) = withhold {
             live.withhold_with(withhold);
@@ -293,13 +298,13 @@ fn start_with(
             archive: OnceLock::new(),
             blocklist: OnceLock::new(),
             beside_lists: OnceLock::new(),
-            returning: returning::Returning::default(),
             other_shards: OnceLock::new(),
             draining: AtomicBool::new(false),
             started: Instant::now(),
             recovery,
         };
         let node = NodeHandle { inner: Arc::new(inner) };
+        started_node.get_or_init(|| node.downgrade());
         node.count_contacts();
         if node.cluster().is_some() {
             if let Some(config) = webhooks {
@@ -419,10 +424,10 @@ impl NodeHandle {
 
     /// Submits any input; resolves once it is durable and decided.
     pub fn submit(&self, tenant: TenantId, input: &Input<'_>) -> BoxFuture<Result<Outcome, PortError>> {
-        self.numbered(tenant, input, |node, tenant, input| match &node.inner.cluster {
+        match &self.inner.cluster {
             Some(cluster) => cluster.submit(tenant, input),
-            None => Box::pin(node.inner.cell.submit(tenant, input)),
-        })
+            None => Box::pin(self.inner.cell.submit(tenant, input)),
+        }
     }
 
     /// Runs `f` on a tenant's machine between two batches, in whichever cell it is.

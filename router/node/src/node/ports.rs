@@ -103,10 +103,10 @@ impl Ingress for NodeHandle {
         if self.blocks_input(tenant, &inbound) {
             return Box::pin(std::future::ready(Ok(())));
         }
-        let committed = self.numbered(tenant, &Input::Inbound(inbound), |node, tenant, input| match node.cluster() {
-            Some(cluster) => cluster.commit(tenant, input),
-            None => Box::pin(node.inner.cell.commit(tenant, input)),
-        });
+        let committed = match self.cluster() {
+            Some(cluster) => cluster.commit(tenant, &Input::Inbound(inbound)),
+            None => Box::pin(self.inner.cell.commit(tenant, &Input::Inbound(inbound))),
+        };
         Box::pin(async move { committed.await.map(drop) })
     }
 
@@ -328,7 +328,7 @@ impl NodeHandle {
     }
 }
 
-fn check_inbound(inbound: &Inbound<'_>) -> Result<(), PortError> {
+pub(crate) fn check_inbound(inbound: &Inbound<'_>) -> Result<(), PortError> {
     named("account", inbound.account.is_none())?;
     named("conversation", inbound.conversation.is_none())?;
     named("event", inbound.event.is_none())?;
@@ -345,6 +345,7 @@ fn check_inbound(inbound: &Inbound<'_>) -> Result<(), PortError> {
             Err(PortError::Invalid { what: format!("address: {} bytes; expected at most {ADDRESS_BYTES_MAX}", address.len()) })
         }
         InboundAct::Address { address } => check_body(address),
+        InboundAct::Step(_) => Err(PortError::Invalid { what: "act: only the leader logs a behaviour's step".to_owned() }),
         InboundAct::Answer { contact, .. } => named("contact", contact.is_none()),
         InboundAct::Undelivered { n, .. } => named("n", n == 0),
         InboundAct::Flag { rule, .. } => named("rule", rule.is_none()),

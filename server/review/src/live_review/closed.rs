@@ -3,18 +3,17 @@
 //! The chat page reads both from the transcript. A provider's customer sees only messages, so the notice is logged as an automatic
 //! answer and goes through the outbox. A customer gets the same notice once an hour at most, so two auto-responders cannot loop.
 
-use super::{Ear, LOOK_BACK, OLD};
+use super::replies::Services;
 use jiff::tz::Offset;
+use tidegate_ai::explain::{Has, LOOK_BACK};
 use tidegate_answers::signals::{Language, Signals};
 use tidegate_model::hours::{CLOSED, Closure, QUEUE_FULL};
 use tidegate_model::input::InboundAct;
 use tidegate_model::name::symbol;
 use tidegate_model::output::{About, Item, Wake};
-use tidegate_model::policy::{Closed, Policy};
 use tidegate_model::record::Exit;
-use tidegate_model::{ConversationId, Millis, Timestamp};
-use tidegate_router::events::{Event, Fact};
-use tidegate_router::live::OutboxKey;
+use tidegate_model::{Millis, QueueName};
+use tidegate_router::behaviour::{Step, StepError};
 
 const REPEAT_AFTER: Millis = Millis(3_600_000);
 
@@ -30,70 +29,54 @@ pub(super) enum Notice {
     Closed(Option<Closure>),
 }
 
-/// Sends one tenant's notices.
-#[derive(Default)]
-pub(super) struct Notices {
-    /// Whether `waiting_policy` is up to date.
-    is_current: bool,
-    /// The active policy if it lets contacts wait while closed. Kept here so that queued contacts cost the deciding thread no query.
-    waiting_policy: Option<Policy>,
+/// A contact enters a queue, which may be closed.
+pub(super) async fn on_queued(services: &Services, step: &mut Step, queue: QueueName) -> Result<(), StepError> {
+    let policy = services.policy(step.tenant()).await?;
+    let real = step.at().shifted(services.node.cell().clock_offset_ms());
+    match policy.waits_while_closed.as_ref().and_then(|policy| Closure::of(policy, queue, real)) {
+        Some(closure) if closure.takes_messages => send(services, step, Notice::Closed(Some(closure))).await,
+        _ => Ok(()),
+    }
 }
 
-impl Notices {
-    pub(super) async fn on_event(&mut self, ear: &Ear, event: &Event) {
-        let (at, real) = (event.at, event.at.shifted(ear.node.cell().clock_offset_ms()));
-        match event.fact {
-            Fact::PolicyActivated { .. } => self.is_current = false,
-            Fact::ContactQueued { conversation, queue, .. } => {
-                let closure = self.waiting_policy(ear).await.and_then(|policy| Closure::of(policy, queue, real));
-                if closure.is_some_and(|closure| closure.takes_messages) {
-                    send(ear, conversation, at, Notice::Closed(closure)).await;
-                }
-            }
-            Fact::ContactEnded(record) if matches!(record.exit, Exit::Refused(CLOSED | QUEUE_FULL)) => {
-                if ear.senders.get(OutboxKey { tenant: ear.tenant, account: record.account }).is_none() {
-                    return;
-                }
-                if record.exit == Exit::Refused(QUEUE_FULL) {
-                    return send(ear, record.conversation, at, Notice::Full).await;
-                }
-                let closure = ear.node.query(ear.tenant, move |machine| {
-                    let account = machine.accounts().into_iter().find(|view| view.account == record.account)?;
-                    Closure::of(machine.base_policy()?, account.queue, real).filter(|closure| !closure.takes_messages)
-                });
-                send(ear, record.conversation, at, Notice::Closed(closure.await.ok().flatten())).await;
-            }
-            _ => {}
+/// A contact ends, perhaps because its queue is closed or full.
+pub(super) async fn on_ended(services: &Services, step: &mut Step, exit: Exit) -> Result<(), StepError> {
+    match exit {
+        Exit::Refused(QUEUE_FULL) => send(services, step, Notice::Full).await,
+        Exit::Refused(CLOSED) => {
+            let real = step.at().shifted(services.node.cell().clock_offset_ms());
+            let conversation = step.conversation();
+            let closure = services.node.query(step.tenant(), move |machine| {
+                let own = machine.conversation(conversation)?.account;
+                let account = machine.accounts().into_iter().find(|view| view.account == own)?;
+                Closure::of(machine.base_policy()?, account.queue, real).filter(|closure| !closure.takes_messages)
+            });
+            send(services, step, Notice::Closed(closure.await?)).await
         }
-    }
-
-    async fn waiting_policy(&mut self, ear: &Ear) -> Option<&Policy> {
-        let waits = |policy: &&Policy| policy.queues.iter().any(|queue| queue.hours.is_some() && queue.closed == Closed::Wait);
-        if !self.is_current
-            && let Ok(policy) = ear.node.query(ear.tenant, move |machine| machine.base_policy().filter(waits).cloned()).await
-        {
-            (self.is_current, self.waiting_policy) = (true, policy);
-        }
-        self.waiting_policy.as_ref()
+        _ => Ok(()),
     }
 }
 
 /// Answers the customer's last message, unless an agent has it or the same notice was sent lately.
-pub(super) async fn send(ear: &Ear, conversation: ConversationId, at: Timestamp, notice: Notice) {
-    let Some((view, now)) = ear.view(conversation).await else { return };
-    let is_served = view.contact.is_some() && ear.has(&view).is_none_or(|has| has == super::Has::Machine);
-    if is_served || now.since(at) >= OLD || ear.senders.get(OutboxKey { tenant: ear.tenant, account: view.account }).is_none() {
-        return;
+pub(super) async fn send(services: &Services, step: &mut Step, notice: Notice) -> Result<(), StepError> {
+    let tenant = step.tenant();
+    let at = step.at();
+    let Some(view) = services.view(step).await? else { return Ok(()) };
+    let is_served = view.contact.is_some() && services.has(tenant, &view).is_none_or(|has| has == Has::Machine);
+    if is_served || !services.is_provider(tenant, view.account) {
+        return Ok(());
     }
-    let items = ear.transcript(conversation, view.n.saturating_sub(LOOK_BACK), LOOK_BACK).await;
-    let Some(last) = items.iter().rfind(|item| matches!(item.item, Item::FromCustomer | Item::FileFromCustomer)) else { return };
+    let items = services.transcript(tenant, view.conversation, view.n.saturating_sub(LOOK_BACK), LOOK_BACK).await?;
+    let Some(last) = items.iter().rfind(|item| matches!(item.item, Item::FromCustomer | Item::FileFromCustomer)) else {
+        return Ok(());
+    };
     if items.iter().any(|item| item.n > last.n && is_unprompted(item.item)) {
-        return;
+        return Ok(());
     }
     let [english, chinese] = notice.texts();
     let recent = items.iter().filter(|item| matches!(item.item, Item::Explained { .. }) && at.since(item.at) < REPEAT_AFTER);
     if recent.map(|item| String::from_utf8_lossy(&item.body)).any(|sent| sent.contains(&english) || sent.contains(&chinese)) {
-        return;
+        return Ok(());
     }
     let id = u128::from(at.0 / REPEAT_AFTER.0) << 64 ^ u128::from(symbol(&english));
     // A placeholder for a picture or a voice message is in both languages.
@@ -103,7 +86,7 @@ pub(super) async fn send(ear: &Ear, conversation: ConversationId, at: Timestamp,
         Some(Language::English) => english,
         _ => format!("{chinese}\n\n{english}"),
     };
-    ear.note(&view, id, InboundAct::Explain { of: last.n, about: About::Wait, body: text.as_bytes() }).await;
+    super::submit(step, id, InboundAct::Explain { of: last.n, about: About::Wait, body: text.as_bytes() })
 }
 
 /// Whether this item queues a contact although its customer has sent nothing new to acknowledge.
@@ -164,7 +147,7 @@ fn opening(closure: Closure) -> Option<[String; 2]> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tidegate_model::QueueName;
+    use tidegate_model::Timestamp;
 
     /// Saturday 12 December 2026, 12:00 UTC.
     const SATURDAY: Timestamp = Timestamp(1_797_076_800_000);

@@ -3,65 +3,37 @@
 //! The chat page and voice lines read the offer from the transcript themselves.
 
 use super::closed::{Notice, send};
-use super::{Ear, Has, LOOK_BACK, OLD};
-use tidegate_core::Tenant;
+use super::replies::Services;
+use tidegate_ai::explain::{Has, LOOK_BACK};
+use tidegate_model::Millis;
 use tidegate_model::input::InboundAct;
 use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
-use tidegate_model::{ConversationId, Millis, Timestamp};
-use tidegate_router::events::{Event, Fact};
-use tidegate_router::live::OutboxKey;
+use tidegate_router::behaviour::{Step, StepError};
 
 /// Tells the ids of these inputs from those of channels.
 const ACCEPTED: u128 = 0x7469_6465_6761_7465_2070_6561_6b20_6f6b;
 
-/// Sends one tenant's offers.
-#[derive(Default)]
-pub(super) struct Offers {
-    /// Whether the active policy can make an offer, once that is known. Without any, no transcript is read.
-    are_possible: Option<bool>,
+/// The tenant has made an offer, of leaving a message or else of a callback.
+pub(super) async fn on_offer(services: &Services, step: &mut Step, is_message: bool) -> Result<(), StepError> {
+    send(services, step, if is_message { Notice::OffersMessage } else { Notice::OffersCallback }).await
 }
 
-impl Offers {
-    pub(super) async fn on_event(&mut self, ear: &Ear, event: &Event) {
-        match event.fact {
-            Fact::PolicyActivated { .. } => self.are_possible = None,
-            Fact::ContactQueued { conversation, n, .. } if self.are_possible(ear).await => {
-                if let Some(Item::PeakOffer { message, .. }) =
-                    ear.transcript(conversation, n, 1).await.first().map(|next| next.item)
-                {
-                    send(ear, conversation, event.at, if message { Notice::OffersMessage } else { Notice::OffersCallback }).await;
-                }
-            }
-            Fact::MessageFromCustomer { conversation, n } if self.are_possible(ear).await => {
-                on_message(ear, conversation, n, event.at).await;
-            }
-            _ => {}
-        }
-    }
-
-    async fn are_possible(&mut self, ear: &Ear) -> bool {
-        if self.are_possible.is_none() {
-            let offers =
-                |machine: &Tenant| machine.peak_plans().iter().flat_map(|plan| &plan.rules).any(|rule| !rule.action.diverts());
-            self.are_possible = ear.node.query(ear.tenant, offers).await.ok();
-        }
-        self.are_possible == Some(true)
-    }
-}
-
-async fn on_message(ear: &Ear, conversation: ConversationId, n: u32, at: Timestamp) {
-    if ear.node.live().served_by(ear.tenant, conversation).await.is_some()
-        || !accepts(&ear.transcript(conversation, n.saturating_sub(LOOK_BACK), n.min(LOOK_BACK)).await)
+/// A customer without an agent has written.
+pub(super) async fn on_message(services: &Services, step: &mut Step) -> Result<(), StepError> {
+    let tenant = step.tenant();
+    let n = step.cursor();
+    if !services.policy(tenant).await?.has_peak_offers
+        || !accepts(&services.transcript(tenant, step.conversation(), n.saturating_sub(LOOK_BACK), n.min(LOOK_BACK)).await?)
     {
-        return;
+        return Ok(());
     }
-    let Some((view, now)) = ear.view(conversation).await else { return };
-    let is_provider = ear.senders.get(OutboxKey { tenant: ear.tenant, account: view.account }).is_some();
-    if is_provider && ear.has(&view) == Some(Has::Nobody) && now.since(at) < OLD {
-        ear.note(&view, u128::from(at.0) << 64 ^ ACCEPTED, InboundAct::CallBack { after: Millis(0) }).await;
-        send(ear, conversation, at, Notice::PlaceKept).await;
+    let Some(view) = services.view(step).await? else { return Ok(()) };
+    if services.is_provider(tenant, view.account) && services.has(tenant, &view) == Some(Has::Nobody) {
+        super::submit(step, u128::from(step.at().0) << 64 ^ ACCEPTED, InboundAct::CallBack { after: Millis(0) })?;
+        send(services, step, Notice::PlaceKept).await?;
     }
+    Ok(())
 }
 
 /// Whether the last item accepts an open offer: it is "1", or a message that was asked for.
@@ -84,6 +56,7 @@ fn accepts(items: &[TranscriptItem]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use tidegate_model::Timestamp;
     use tidegate_model::output::About;
 
     #[test]

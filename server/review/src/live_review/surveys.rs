@@ -1,35 +1,56 @@
 //! Asks customers on provider channels and by e-mail to rate a contact that has ended.
 //!
 //! The deciding code asks only customers who read their transcript, as in web chat. For the others, this applies the same policy
-//! rule to each `contact.ended` event and sends the questions through the account. The answers enter the log like any others.
+//! rule to each contact that ends and sends the questions through the account. The answers enter the log like any others.
 
+use super::replies::Services;
+use std::sync::Arc;
 use std::time::Duration;
 use tidegate_core::Tenant;
-use tidegate_model::QueueName;
-use tidegate_model::output::Effect;
-use tidegate_model::record::{ContactRecord, Exit};
+use tidegate_core::internal::ended_contact;
+use tidegate_model::output::{Effect, Item};
+use tidegate_model::record::Exit;
 use tidegate_model::survey::Questions;
+use tidegate_model::{ContactId, ConversationId, QueueName};
+use tidegate_router::behaviour::{Step, StepError};
 use tidegate_router::live::OutboxKey;
 
 /// Seconds to wait before each look. The agent's last replies go first; the outbox keeps one for a minute at most.
 const LOOKS_AFTER_S: [u64; 6] = [0, 1, 2, 4, 20, 40];
 
-/// Sends the survey for a contact in the background, if the policy wants one and its account has a provider.
-pub(super) fn ask(ear: &super::Ear, record: ContactRecord) {
-    let super::Ear { node, senders, api, tenant, .. } = ear.clone();
-    let key = OutboxKey { tenant, account: record.account };
-    // Only customers who asked for an agent are asked how it went.
-    if record.exit != Exit::Served || record.requested_at.is_none() || senders.get(key).is_none() {
-        return;
+/// A contact that was served.
+#[derive(Clone, Copy)]
+struct Served {
+    conversation: ConversationId,
+    contact: ContactId,
+}
+
+/// Sends the survey in the background, if the policy wants one and the account has a provider.
+pub(super) async fn on_ended(services: &Arc<Services>, step: &Step, exit: Exit) -> Result<(), StepError> {
+    let tenant = step.tenant();
+    // Nothing records that a survey was sent, so an earlier leader may have sent it.
+    if exit != Exit::Served || step.is_replay() || !services.policy(tenant).await?.has_surveys {
+        return Ok(());
     }
+    let Some(view) = services.view(step).await?.filter(|view| services.is_provider(tenant, view.account)) else { return Ok(()) };
+    let outline = services.node.cell().transcripts().outline(tenant, view.conversation);
+    let began = outline.iter().rev().find_map(|(n, _, item)| match item {
+        Item::Began { contact } if *n < step.cursor() => Some(*contact),
+        _ => None,
+    });
+    let Some(contact) = began else { return Ok(()) };
+    let record = Served { conversation: view.conversation, contact };
+    let key = OutboxKey { tenant, account: view.account };
+    let services = Arc::clone(services);
     drop(tokio::spawn(async move {
+        let Services { node, senders, api, .. } = &*services;
         for after_s in LOOKS_AFTER_S {
             tokio::time::sleep(Duration::from_secs(after_s)).await;
             let look =
                 node.query(tenant, move |machine| Some((questions(machine, &record)?, has_unsent_replies(machine, &record))));
             match (look.await, senders.get(key)) {
                 (Ok(Some((questions, false))), Some((account, channel))) => {
-                    let base_url = tidegate_router::internal::base_url(&api, tenant);
+                    let base_url = tidegate_router::internal::base_url(api, tenant);
                     channel.survey_with_link(&account, (record.conversation, record.contact), questions, base_url).await;
                     return;
                 }
@@ -38,20 +59,20 @@ pub(super) fn ask(ear: &super::Ear, record: ContactRecord) {
             }
         }
     }));
+    Ok(())
 }
 
 /// What to ask, by the first rule that fits the queue; nothing when the customer has already begun another contact.
-fn questions(machine: &Tenant, record: &ContactRecord) -> Option<Questions> {
-    if machine.conversation(record.conversation).is_some_and(|conversation| conversation.contact.is_some()) {
-        return None;
-    }
+fn questions(machine: &Tenant, record: &Served) -> Option<Questions> {
+    // Only customers who asked for an agent are asked how it went.
+    let ended = ended_contact(machine, record.conversation).filter(|ended| ended.was_requested)?;
     let rules = &machine.base_policy()?.surveys;
-    let rule = rules.iter().find(|rule| rule.queue.as_deref().is_none_or(|queue| QueueName::of(queue) == record.queue))?;
+    let rule = rules.iter().find(|rule| rule.queue.as_deref().is_none_or(|queue| QueueName::of(queue) == ended.queue))?;
     // The same sample as the deciding code takes for web chat.
     (tidegate_model::name::mix(record.contact.0) % 100 < u64::from(rule.percent)).then_some(rule.questions)
 }
 
-fn has_unsent_replies(machine: &Tenant, record: &ContactRecord) -> bool {
+fn has_unsent_replies(machine: &Tenant, record: &Served) -> bool {
     let effects = machine.open_effects();
     effects
         .iter()
