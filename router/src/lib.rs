@@ -3,9 +3,11 @@
 //! Use this crate if you need durable routing inside a Tokio program, and bring your own channels and configuration. For routing
 //! without threads or storage, use `tidegate-core`; for a complete server, `tidegate-server`.
 //!
+//! - [`embed`] is the short way: a durable router with your own ids. It is also the smaller crate `tidegate-embed`.
 //! - [`node::NodeConfig`] lists the tenants with their policies and agents.
 //! - [`node::Node`] starts a node on a disk, in memory or as a member of a cluster.
 //! - [`node::NodeHandle`] takes customers' and agents' inputs, and answers queries. [`http::router`] serves the HTTP API.
+//! - [`node::Conversation`] addresses one conversation, and a [`behaviour::Behaviour`] takes part in each.
 //!
 //! Hidden items, including the `internal` modules of the crates behind this one, may change in any release.
 //!
@@ -66,7 +68,8 @@
 pub use tidegate_api::{explain, http, metrics};
 pub use tidegate_cell::{cell, gauge, log_time, primitive, transcript};
 pub use tidegate_cluster as cluster;
-pub use tidegate_node::{actors, actors as live, admission, blobs, node, queue_position, queue_position as standing};
+pub use tidegate_embed as embed;
+pub use tidegate_node::{actors, actors as live, admission, behaviour, blobs, node, queue_position, queue_position as standing};
 pub use tidegate_node::{statistics, statistics as tally, traces, webhook};
 pub use tidegate_store::{audit, documents, events, files, keys, notes, replicated, replicated as depot};
 

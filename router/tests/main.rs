@@ -4,4 +4,7 @@ mod blobs;
 mod cell;
 mod live;
 mod people;
+mod stopped_threads;
+#[path = "../matcher/tests/edges_support/stops.rs"]
+mod stops;
 mod support;

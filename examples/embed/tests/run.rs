@@ -51,6 +51,45 @@ impl Drop for Running {
     }
 }
 
+#[test]
+fn a_customer_is_reminded_once_although_the_leader_is_killed() {
+    is_short("reminder.rs", 60);
+    let dir = tempfile::tempdir().expect("a directory");
+    let command = |node: usize| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_reminder"));
+        command.arg(dir.path().join(node.to_string()));
+        command
+    };
+    let member = |node| {
+        let fingerprint = String::from_utf8(command(node).output().expect("it runs").stdout).expect("text");
+        format!("{}={}", tidegate_harness::lease_address(), fingerprint.trim())
+    };
+    let members = [1, 2, 3].map(member);
+    let (print, printed) = std::sync::mpsc::sync_channel(64);
+    let start = |node: usize| {
+        let mut child = command(node).arg(node.to_string()).args(&members).stdout(Stdio::piped()).spawn().expect("it starts");
+        let lines = BufReader::new(child.stdout.take().expect("its output")).lines().map_while(Result::ok);
+        let print = print.clone();
+        std::thread::spawn(move || lines.into_iter().try_for_each(|line| print.send((node, line))));
+        Running(child)
+    };
+    let expect = |count: usize, text: &str| -> Vec<(usize, String)> {
+        let lines: Vec<_> = (0..count).map(|_| printed.recv_timeout(Duration::from_secs(60)).expect(text)).collect();
+        assert!(lines.iter().all(|(_, line)| line.ends_with(text)), "{lines:?}");
+        lines
+    };
+    let mut nodes = [1, 2, 3].map(start);
+    let (leader, _) = expect(3, "How can I help?").into_iter().find(|(_, line)| line.starts_with("leader")).expect("a leader");
+    nodes[leader - 1].0.kill().expect("killed");
+    expect(2, "Are you still there?");
+
+    // The old leader comes back, reads the same conversation, and repeats nothing.
+    nodes[leader - 1] = start(leader);
+    expect(1, "How can I help?");
+    expect(1, "Are you still there?");
+    assert_eq!(printed.recv_timeout(Duration::from_secs(4)).ok(), None);
+}
+
 const TOKEN: &str = "0123456789abcdef0123456789abcdef";
 
 fn configure(dir: &Path, listen: &str) -> Command {

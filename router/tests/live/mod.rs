@@ -3,9 +3,11 @@
 //! One binary, so that the support is compiled once; `cargo xtask test tidegate-router live::chaos::` runs one part.
 //! `TIDEGATE_NIGHTLY=1` raises the counts to the issue's own, `TIDEGATE_SEED` replays a run.
 
+mod behaviours;
 mod cells;
 mod chaos;
 mod cluster;
+mod embedded;
 mod events;
 mod flow;
 mod http;
@@ -13,7 +15,7 @@ mod names;
 mod policies;
 mod restart;
 mod sealed;
-mod support;
+pub(crate) mod support;
 mod suspension;
 mod traces;
 mod views;

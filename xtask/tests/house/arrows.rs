@@ -38,7 +38,15 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("tidegate-history", &["tidegate-cell", "tidegate-core", "tidegate-http", "tidegate-model", "tidegate-outcomes"]),
     (
         "tidegate-cluster",
-        &["tidegate-cell", "tidegate-core", "tidegate-journal", "tidegate-model", "tidegate-replica", "tidegate-store"],
+        &[
+            "tidegate-cell",
+            "tidegate-core",
+            "tidegate-journal",
+            "tidegate-matcher",
+            "tidegate-model",
+            "tidegate-replica",
+            "tidegate-store",
+        ],
     ),
     ("tidegate-feature", &["tidegate-cell", "tidegate-cluster", "tidegate-http", "tidegate-model", "tidegate-store"]),
     ("tidegate-webhook", &["tidegate-cell", "tidegate-http", "tidegate-model", "tidegate-store"]),
@@ -88,7 +96,22 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "tidegate-store",
         ],
     ),
-    ("tidegate-router", &["tidegate-api", "tidegate-cell", "tidegate-cluster", "tidegate-node", "tidegate-store"]),
+    (
+        "tidegate-embed",
+        &[
+            "tidegate-cell",
+            "tidegate-cluster",
+            "tidegate-core",
+            "tidegate-journal",
+            "tidegate-model",
+            "tidegate-node",
+            "tidegate-wire",
+        ],
+    ),
+    (
+        "tidegate-router",
+        &["tidegate-api", "tidegate-cell", "tidegate-cluster", "tidegate-embed", "tidegate-node", "tidegate-store"],
+    ),
     (
         "tidegate-listener",
         &["tidegate-channels", "tidegate-http", "tidegate-journal", "tidegate-model", "tidegate-router", "tidegate-wire"],

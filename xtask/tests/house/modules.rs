@@ -4,12 +4,13 @@ use crate::lexer::{code_only, without_tests};
 use crate::tree::{Tree, assert_caught, assert_clean};
 use std::collections::{BTreeMap, BTreeSet};
 
-const SOURCES: [&str; 14] = [
+const SOURCES: [&str; 15] = [
     "router/cell/src/",
     "router/store/src/",
     "router/cluster/src/",
     "router/webhook/src/",
     "router/node/src/",
+    "router/embed/src/",
     "router/diagnostics/src/",
     "router/people/src/",
     "router/api/src/",

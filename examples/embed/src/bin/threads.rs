@@ -1,40 +1,16 @@
-//! Eight threads share one router through a `MatcherHandle`. Submitting takes no lock: each thread pushes into a ring, and
-//! whichever finds the router free runs a batch for all of them.
+//! Eight threads share one router without a lock. A thread that is stopped, anywhere in a call, stops no other.
 use std::collections::BTreeSet;
-use tidegate_core::embed::{Agent, Contact, Error, Event, Exit, Router};
-use tidegate_matcher::front::{FrontLimits, MatcherHandle, Sequential};
-
-enum Command {
-    Submit(Contact),
-    Accept(u64, u128),
-    Complete(u64, u128),
-}
-
-struct Shared(Router);
-
-impl Sequential for Shared {
-    type Op = Command;
-    type Answer = Result<Vec<Event>, Error>;
-
-    fn apply(&mut self, command: Command) -> Self::Answer {
-        match command {
-            Command::Submit(contact) => self.0.submit(contact)?,
-            Command::Accept(agent, contact) => self.0.accept(agent, contact)?,
-            Command::Complete(agent, contact) => self.0.complete(agent, contact)?,
-        }
-        Ok(std::iter::from_fn(|| self.0.next_event()).collect())
-    }
-}
+use tidegate_core::embed::{Agent, Contact, Error, Event, Exit, Router, SharedRouter};
 
 /// Submits 1,000 contacts and plays the agent in every offer that comes back, which may be of another thread's contact.
-fn work(handle: &MatcherHandle<Shared>, thread: u128) -> Result<Vec<u128>, Error> {
-    let mut commands: Vec<_> = (1..=1_000).map(|n| Command::Submit(Contact::new(thread * 1_000 + n))).collect();
+fn work(mut router: SharedRouter, thread: u128) -> Result<Vec<u128>, Error> {
     let mut served = Vec::new();
-    while let Some(command) = commands.pop() {
-        for event in handle.call(command).expect("room for 1,024 callers").expect("no command panicked")? {
+    for n in 1..=1_000 {
+        router.submit(Contact::new(thread * 1_000 + n))?;
+        while let Some(event) = router.next_event() {
             match event {
-                Event::Offered { agent, contact, .. } => commands.push(Command::Accept(agent, contact)),
-                Event::Assigned { agent, contact, .. } => commands.push(Command::Complete(agent, contact)),
+                Event::Offered { agent, contact, .. } => router.accept(agent, contact)?,
+                Event::Assigned { agent, contact, .. } => router.complete(agent, contact)?,
                 Event::Ended { contact, exit: Exit::Served, .. } => served.push(contact),
                 _ => {}
             }
@@ -46,12 +22,9 @@ fn work(handle: &MatcherHandle<Shared>, thread: u128) -> Result<Vec<u128>, Error
 fn main() -> Result<(), Error> {
     let mut router = Router::new(include_str!("../../policy.toml"))?;
     (1..=5).try_for_each(|id| router.sign_in(Agent::new(id).skill("sales", 8)))?;
-    let handle = &MatcherHandle::new(Shared(router), FrontLimits::default());
-    let served = std::thread::scope(|scope| {
-        let threads: Vec<_> = (0..8).map(|thread| scope.spawn(move || work(handle, thread))).collect();
-        threads.into_iter().map(|thread| thread.join().expect("no panic")).collect::<Result<Vec<_>, _>>()
-    });
-    let served = served?.concat();
+    let threads: Vec<_> =
+        router.share(8).into_iter().zip(0..).map(|(handle, n)| std::thread::spawn(move || work(handle, n))).collect();
+    let served = threads.into_iter().map(|thread| thread.join().expect("no panic")).collect::<Result<Vec<_>, _>>()?.concat();
     println!("{} contacts served, {} distinct", served.len(), BTreeSet::from_iter(&served).len());
     Ok(())
 }
