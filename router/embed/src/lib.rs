@@ -51,8 +51,11 @@
 //!
 //! # In a cluster
 //!
-//! Run the same program on three or five machines, each with its own directory, and add [`Builder::cluster`]. Every node takes every
-//! call, and gets every event. If the leader dies, another goes on within about a second, and the customer still gets the reminder once.
+//! Open the router on three or five machines, each with its own directory, the same behaviours and [`Builder::cluster`]. If the leader
+//! dies, another goes on within about a second, and the customer still gets the reminder once.
+//!
+//! Any node takes a call, and every node gets every event. So let only one node act on each, such as the one that holds the agent's
+//! connection; otherwise each would accept and reply. Events are not stored, so put what must happen exactly once in a behaviour.
 //!
 //! # Limits
 //!
