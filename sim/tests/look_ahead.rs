@@ -117,6 +117,7 @@ impl Centre {
             vec![AgentProfile { name: String::new(), skills, units: 1, cost_ms: 0 }; self.agents as usize]
         });
         Snapshot {
+            pauses: None,
             now: Timestamp(1_800_000_000_000),
             observed_ms,
             policy: WholePolicy::parse("policy", POLICY).expect("a policy"),

@@ -3,9 +3,9 @@
 //! They are Nelson-Aalen curves, because most waits are censored by an answer and the longest contacts are still open. Earlier days
 //! give a curve its shape, and today a factor on its hazard.
 
-use super::pattern::SURPRISE;
 use super::stored::DAY_MS;
 use super::{HANDLED_MIN, History, Spell};
+use crate::forecast::intraday::SURPRISE;
 use crate::kernel::sample::{Distribution, Uniform, standard_exponential};
 use crate::scenario::{SPAN_MAX_S, Span, Spread};
 use std::collections::BTreeMap;

@@ -4,12 +4,13 @@
 //! [`Pattern`]. Without one the recent rate holds, and so does the difference from a pattern that does not explain the last minutes.
 
 use super::durations::{Curve, Survival, completed, gamma};
-use super::pattern::{LEVEL_SHOCKS, Pattern, SHOCKS, SURPRISE};
+use super::pattern::{LEVEL_SHOCKS, Pattern, SHOCKS};
 use super::stored::Shift;
 use super::{
     ForecastError, HANDLED_MIN, HORIZON_MS, History, KINDS_MAX, Kind, OBSERVED_MS_MIN, QueueState, Snapshot, Traffic, at_most,
     unknown_queue,
 };
+use crate::forecast::intraday::SURPRISE;
 use crate::kernel::sample::{Uniform, normal_quantile};
 use crate::kernel::{Mrg32k3a, Purpose, Streams};
 use std::collections::BTreeMap;

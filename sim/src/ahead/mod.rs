@@ -20,6 +20,7 @@ pub use stored::{SHIFT_TIMES, SLOT_MS, SLOTS, STORED_DAYS, Shift, Slot, Stored, 
 pub use summary::{Basis, Figures, Forecast, Outlook, PlanOutlook, QueueBasis, QueueFigures, Range, Step};
 
 use crate::scenario::campaign::Campaign;
+use crate::scenario::pauses::Pauses;
 use estimate::Model;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -75,6 +76,8 @@ pub struct Snapshot {
     pub scheduled: Option<Vec<Member>>,
     /// The outbound campaigns that are running.
     pub campaigns: Vec<LiveCampaign>,
+    /// How the scheduled agents pause. Without a schedule only ready agents are counted, which allows for pauses already.
+    pub pauses: Option<Pauses>,
 }
 
 /// An outbound campaign from now on.

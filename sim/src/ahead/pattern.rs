@@ -1,13 +1,12 @@
 //! A queue's arrivals in the next hour, from its usual ones on this weekday and from today's so far.
 //!
-//! A day's rate is the usual one times 1 + day + drift + noise. The first term holds all day, the second fades, and the third is new
-//! in each quarter of an hour. Their sizes are unknown, so each of a grid of [`Sizes`] is weighted by how well a Kalman filter with it
-//! predicts every earlier day from the other days. The same filter then reads today's level.
+//! Today's [`Level`] is read by quarters of an hour. How much it may move is learnt by predicting every earlier day from the others.
 
 use super::stored::{QUARTER_MS, SLOT_MS, SLOTS, STORED_DAYS, Slot, window_start};
 use super::{HORIZON_MS, History, OBSERVED_MS_MIN};
 use crate::calibrate::contact::DayNumber;
 use crate::calibrate::stats::quantile;
+use crate::forecast::intraday::{Counted, Level};
 use crate::forecast::profile;
 use crate::forecast::series::Series;
 use crate::kernel::sample::Uniform;
@@ -18,14 +17,13 @@ use tidegate_model::Timestamp;
 const DAYS_MIN: usize = 5;
 /// Slots in a quarter of an hour.
 const QUARTER: usize = (QUARTER_MS / SLOT_MS) as usize;
+const QUARTER_S: f64 = (QUARTER_MS / 1_000) as f64;
 /// Quarters that the next hour touches.
 const QUARTERS_AHEAD: usize = 5;
 /// Standard normal values that one draw takes.
 pub(super) const SHOCKS: usize = 1 + 2 * QUARTERS_AHEAD;
 /// The first of them, which decide today's present level.
 pub(super) const LEVEL_SHOCKS: usize = 2;
-/// Standard deviations beyond which a count is no longer put down to chance.
-pub(super) const SURPRISE: f64 = 3.5;
 
 /// Contacts by slot, by day. Today is day zero, so the multiples of seven have its weekday.
 type Days = BTreeMap<DayNumber, Vec<f64>>;
@@ -39,34 +37,7 @@ pub(super) struct Pattern {
     now_ms: u64,
     /// Today's window up to now.
     so_far: Counted,
-    /// Each with its probability.
-    filters: Vec<(f64, Filter)>,
-}
-
-/// Contacts that came, and that were expected.
-#[derive(Clone, Copy, Default)]
-struct Counted {
-    came: f64,
-    expected: f64,
-}
-
-/// The variances of the three terms, and the part of the drift that is left after a quarter of an hour.
-#[derive(Clone, Copy)]
-struct Sizes {
-    day: f64,
-    drift: f64,
-    noise: f64,
-    kept: f64,
-}
-
-/// What is known of the day's term and the drift.
-#[derive(Clone, Copy)]
-struct Filter {
-    sizes: Sizes,
-    mean: [f64; 2],
-    variance: [f64; 2],
-    covariance: f64,
-    log_likelihood: f64,
+    level: Level,
 }
 
 impl Pattern {
@@ -90,10 +61,11 @@ impl Pattern {
         let earlier: Vec<Vec<Counted>> = series.days.keys().map(quarters).collect();
         let (days, now_ms) = (series.days.keys().map(ago).collect(), now.since(window_start(now)).0);
         let usual = usual(&series, &alike, DayNumber(0));
-        let mut pattern = Self { days, usual, now_ms, so_far: Counted::default(), filters: Vec::new() };
+        let level = Level::learnt(&[], &[], QUARTER_S);
+        let mut pattern = Self { days, usual, now_ms, so_far: Counted::default(), level };
         let today = pattern.today(&stored[0], recent);
         today.iter().for_each(|quarter| pattern.so_far.add(quarter.came, quarter.expected));
-        pattern.filters = weighted(&earlier, &today);
+        pattern.level = Level::learnt(&earlier, &today, QUARTER_S);
         Some(pattern)
     }
 
@@ -140,119 +112,34 @@ impl Pattern {
         slots.map(|slot| (((slot + 1) * SLOT_MS - self.now_ms).min(HORIZON_MS), self.usual[slot as usize] / SLOT_MS as f64))
     }
 
-    fn mean(&self, of: impl Fn(&Filter) -> f64) -> f64 {
-        self.filters.iter().map(|(weight, filter)| weight * of(filter)).sum()
-    }
-
     /// Today's rate over the usual one.
     pub(super) fn level(&self) -> f64 {
-        self.mean(Filter::level).max(0.0)
+        self.level.now()
     }
 
     /// The share of the level's variance between days that today's arrivals leave open.
     pub(super) fn unexplained(&self) -> f64 {
-        self.mean(|filter| (filter.level_variance() - filter.sizes.noise) / (filter.sizes.day + filter.sizes.drift)).clamp(0.0, 1.0)
+        self.level
+            .mean(|filter| (filter.level_variance() - filter.sizes.noise) / (filter.sizes.day + filter.sizes.drift))
+            .clamp(0.0, 1.0)
     }
 
     /// Whether so many contacts in a window that ends now fit today's level, and both fit the earlier days.
     pub(super) fn explains(&self, came: f64, window_ms: f64) -> bool {
         let lately = Counted { came, expected: self.usual_before(window_ms) };
-        let lasting = self.mean(|filter| filter.sizes.day + filter.sizes.drift);
+        let lasting = self.level.mean(|filter| filter.sizes.day + filter.sizes.drift);
         window_ms < OBSERVED_MS_MIN as f64
             || (self.so_far.fits(1.0, lasting)
-                && lately.fits(1.0, lasting + self.mean(|filter| filter.sizes.noise))
-                && lately.fits(self.level(), self.mean(|filter| filter.level_variance() + filter.sizes.drift)))
+                && lately.fits(1.0, lasting + self.level.mean(|filter| filter.sizes.noise))
+                && lately.fits(self.level(), self.level.mean(|filter| filter.level_variance() + filter.sizes.drift)))
     }
 
     /// One course of the next hour, as [`Self::usual_rates`].
     pub(super) fn draw(&self, shocks: [f64; SHOCKS], stream: &mut impl Uniform) -> Vec<(u64, f64)> {
-        let mut left = stream.next_u01();
-        let passed = self.filters.iter().take_while(|(weight, _)| {
-            left -= weight;
-            left > 0.0
-        });
-        let Filter { sizes, mean, variance, covariance, .. } = self.filters[passed.count().min(self.filters.len() - 1)].1;
-        let (day, slope) = (variance[0].sqrt() * shocks[0], covariance / variance[0]);
-        let (mut drift, mut fresh) = (mean[1] + slope * day, (variance[1] - slope * covariance).max(0.0));
-        let factors: [f64; QUARTERS_AHEAD] = std::array::from_fn(|quarter| {
-            drift += fresh.sqrt() * shocks[1 + 2 * quarter];
-            let factor = 1.0 + mean[0] + day + drift + sizes.noise.sqrt() * shocks[2 + 2 * quarter];
-            (drift, fresh) = (drift * sizes.kept, sizes.drift * (1.0 - sizes.kept * sizes.kept));
-            factor.max(0.0)
-        });
+        let factors: [f64; QUARTERS_AHEAD] = self.level.draw(&shocks, stream);
         let quarter = |until_ms: u64| ((self.now_ms % QUARTER_MS + until_ms - 1) / QUARTER_MS) as usize;
         self.usual_rates().map(|(until_ms, rate)| (until_ms, rate * factors[quarter(until_ms)])).collect()
     }
-}
-
-impl Counted {
-    /// Whether it is no surprise at a level with this mean and variance.
-    fn fits(self, level: f64, variance: f64) -> bool {
-        let Self { came, expected } = self;
-        (came - level * expected).abs() <= SURPRISE * (level * expected + variance * expected * expected).sqrt() + 2.0
-    }
-
-    fn add(&mut self, came: f64, expected: f64) {
-        (self.came, self.expected) = (self.came + came, self.expected + expected);
-    }
-}
-
-impl Filter {
-    fn over(sizes: Sizes, quarters: &[Counted]) -> Self {
-        let mut filter = Self { sizes, mean: [0.0; 2], variance: [sizes.day, sizes.drift], covariance: 0.0, log_likelihood: 0.0 };
-        let (kept, mut variances) = (sizes.kept, 1.0);
-        for quarter in quarters {
-            filter.mean[1] *= kept;
-            filter.covariance *= kept;
-            filter.variance[1] = kept * kept * filter.variance[1] + (1.0 - kept * kept) * sizes.drift;
-            if quarter.expected > 0.0 {
-                variances *= filter.update(*quarter) * quarter.expected;
-            }
-        }
-        filter.log_likelihood -= 0.5 * libm::log(variances);
-        filter
-    }
-
-    /// Returns the variance of the prediction. One wild quarter counts only as a surprising one.
-    fn update(&mut self, Counted { came, expected }: Counted) -> f64 {
-        let variance = self.level_variance() + 1.0 / expected;
-        let most = SURPRISE * variance.sqrt();
-        let error = (came / expected - self.level()).clamp(-most, most);
-        let shared = self.variance.map(|own| own + self.covariance);
-        for (term, shared) in shared.into_iter().enumerate() {
-            self.mean[term] += shared * error / variance;
-            self.variance[term] -= shared * shared / variance;
-        }
-        self.covariance -= shared[0] * shared[1] / variance;
-        self.log_likelihood -= 0.5 * error * error / variance;
-        variance
-    }
-
-    fn level(&self) -> f64 {
-        1.0 + self.mean[0] + self.mean[1]
-    }
-
-    fn level_variance(&self) -> f64 {
-        self.variance[0] + self.variance[1] + 2.0 * self.covariance + self.sizes.noise
-    }
-}
-
-/// Today's filter for each of the grid's sizes, with its probability.
-fn weighted(earlier: &[Vec<Counted>], today: &[Counted]) -> Vec<(f64, Filter)> {
-    let mut filters = Vec::new();
-    for day in [0.02, 0.05, 0.08, 0.12, 0.2, 0.35] {
-        for (drift, kept) in [0.01, 0.03, 0.06, 0.11, 0.2].into_iter().flat_map(|drift| [(drift, 0.6), (drift, 0.85)]) {
-            for noise in [0.01, 0.04, 0.08, 0.16] {
-                let sizes = Sizes { day: day * day, drift: drift * drift, noise: noise * noise, kept };
-                let fit: f64 = earlier.iter().map(|quarters| Filter::over(sizes, quarters).log_likelihood).sum();
-                let filter = Filter::over(sizes, today);
-                filters.push((fit + filter.log_likelihood, filter));
-            }
-        }
-    }
-    let best = filters.iter().map(|(fit, _)| *fit).fold(f64::NEG_INFINITY, f64::max);
-    let all: f64 = filters.iter().map(|(fit, _)| libm::exp(fit - best)).sum();
-    filters.into_iter().map(|(fit, filter)| (libm::exp(fit - best) / all, filter)).collect()
 }
 
 fn total(counts: &[f64]) -> f64 {

@@ -107,6 +107,7 @@ impl Day {
         let profiles = staff.chunk_by(is_alike).map(|group| group[0].agent.clone());
         scenario.set_peak_periods(peak_periods(snapshot, proposal, policy, now_ms, model.traffic.accepts)?);
         let campaigns = snapshot.campaigns.iter().chain(&proposal.campaign).filter_map(|live| resumed(live, policy.base(), now_ms));
+        scenario.pauses.clone_from(&snapshot.pauses);
         let pacers;
         (scenario.campaigns, pacers) = campaigns.unzip();
         let setup = Setup::for_resuming(scenario, policy.clone(), profiles).map_err(|error| invalid(error.to_string()))?;
@@ -315,6 +316,7 @@ mod tests {
                 policy: read(tidegate_harness::sample_policy(seed)),
                 peak_plans_ms: [("rush".to_owned(), 60_000)].into(),
                 agents: Vec::new(),
+                pauses: None,
                 accept_ms: Vec::new(),
                 queues: vec![QueueState { name: "sales".into(), ..QueueState::default() }],
                 shifts: Vec::new(),

@@ -8,12 +8,11 @@
 //! A history needs room for every contact. It refuses to know what is simulated.
 
 use super::arrivals::Busyness;
-use super::contact::{AgentId, At, DAY_MS, DayNumber, Ended, Names, Observed, Service};
+use super::contact::{AgentId, At, ClassId, DAY_MS, DayNumber, Ended, Names, Observed, Service};
 use super::fit::{CalibrateError, Calibration, fitted};
-use super::presence::Replay;
 use super::read::{ReadReport, Sink};
 use super::scenario::{RecordedDay, ScenarioError, logged_day};
-use super::states::{DayStates, States};
+use super::states::{DayStates, States, at_work};
 use super::stats::Estimate;
 use super::tally::Tally;
 use crate::kernel::sample::pick;
@@ -87,19 +86,8 @@ impl History {
         policy: &str,
         streams: &Streams,
     ) -> Result<Scenario, ScenarioError> {
-        self.replayed(day, Replay::Lenient, fitted, policy, streams)
-    }
-
-    fn replayed(
-        &self,
-        day: DayNumber,
-        replay: Replay,
-        fitted: &Calibration,
-        policy: &str,
-        streams: &Streams,
-    ) -> Result<Scenario, ScenarioError> {
         let of = RecordedDay { day, contacts: self.days.get(&day).map_or(&[], Vec::as_slice), names: &self.names };
-        logged_day(of, self.states.0.get(&day).unwrap_or(&DayStates::new()), replay, fitted, policy, streams)
+        logged_day(of, self.states.0.get(&day).unwrap_or(&DayStates::new()), fitted, policy, streams)
     }
 
     /// The names of the classes and agents.
@@ -167,18 +155,76 @@ pub fn breaks_follow_queue(tally: &Tally) -> Option<bool> {
     tally.presence.breaks_follow_queue()
 }
 
-/// As [`History::recorded_day`], for agents who take their breaks whatever the queue: an inferred break is simulated in full.
-///
-/// # Errors
-/// [`ScenarioError`].
-pub fn strict_day(
-    log: &History,
-    day: DayNumber,
-    fitted: &Calibration,
-    policy: &str,
-    streams: &Streams,
-) -> Result<Scenario, ScenarioError> {
-    log.replayed(day, Replay::Strict, fitted, policy, streams)
+/// These days, counted in intervals of so many seconds.
+pub fn tally_within(log: &History, days: &[DayNumber], interval_s: u32) -> Tally {
+    log.counted(interval_s, days.iter().map(|day| (*day, *day)))
+}
+
+/// When an agent was ready or on one of these services, by the agent-state log; `None` if that does not cover their day.
+pub fn logged_work(log: &History, day: DayNumber, agent: AgentId, services: &[(Service, ClassId)]) -> Option<Vec<Service>> {
+    at_work(log.states.0.get(&day)?, agent, services)
+}
+
+/// The same log, in which only the contacts of some classes asked for an agent.
+pub fn only_classes(log: &History, is_kept: impl Fn(&str) -> bool, is_one_at_a_time: bool) -> History {
+    let mut only = History { is_one_at_a_time, ..log.clone() };
+    for contact in only.days.values_mut().flatten().filter(|contact| !is_kept(log.names.class_name(contact.class))) {
+        *contact = Observed { ended: Ended::BeforeAsking, agent: None, ..*contact };
+    }
+    only
+}
+
+/// Passes a log on to another sink, and keeps its latest days.
+#[derive(Debug)]
+pub struct Latest<S> {
+    inner: S,
+    kept: History,
+    days_max: usize,
+}
+
+impl<S: Sink> Latest<S> {
+    /// Keeps so many days that have contacts.
+    pub fn new(inner: S, days_max: usize) -> Self {
+        Self { inner, kept: History::default(), days_max }
+    }
+
+    /// The other sink, and the days that were kept.
+    pub fn into_parts(mut self) -> (S, History) {
+        self.kept.names = self.inner.names().clone();
+        (self.inner, self.kept)
+    }
+
+    fn trim(&mut self) {
+        if self.kept.days.len() > self.days_max
+            && let Some((oldest, _)) = self.kept.days.pop_first()
+        {
+            self.kept.without_wait = self.kept.without_wait.split_off(&(DayNumber(oldest.0 + 1), 0));
+        }
+    }
+}
+
+impl<S: Sink> Sink for Latest<S> {
+    fn names(&mut self) -> &mut Names {
+        self.inner.names()
+    }
+    fn take(&mut self, contact: Observed) {
+        self.inner.take(contact);
+        self.kept.take(contact);
+        self.trim();
+    }
+    fn take_without_wait(&mut self, contact: Observed) {
+        self.inner.take_without_wait(contact);
+        self.kept.take_without_wait(contact);
+        self.trim();
+    }
+    fn one_at_a_time(&mut self) {
+        self.inner.one_at_a_time();
+        self.kept.one_at_a_time();
+    }
+    fn available(&mut self, agent: AgentId, span: Service) {
+        self.inner.available(agent, span);
+        self.kept.available(agent, span);
+    }
 }
 
 /// Moves a variance of all draws so that their mean is the whole record's.

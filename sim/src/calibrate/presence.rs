@@ -12,8 +12,6 @@
 //! notes, a short pause. It is seen from the end of a service as long as somebody waits who waited then; who had nobody to serve
 //! may have left the desk, which is another matter ([`away`](super::away)).
 //!
-//! A strict replay also takes waiting contacts as evidence: an agent who did not answer one was not there.
-//!
 //! Where an agent-state log covers an agent's day, the shift and its breaks are read from it, and any other gap is no break.
 
 use super::away::{Looks, SteppingAway};
@@ -37,15 +35,6 @@ pub const MIN_RETURNS: u64 = 200;
 const TIMED_BREAKS_RATIO: f64 = 2.0;
 /// That is judged only if chance would begin so many breaks while somebody waits, and this share of all contacts leads to one.
 const MIN_BREAKS: (f64, f64) = (20.0, 0.005);
-
-/// How an inferred roster is simulated.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Replay {
-    /// Agents leave late and return early, which stands in for those who would shorten a break for a queue.
-    Lenient,
-    /// Agents are away whenever a contact waited for them in vain, and a contact that runs into a break does not shorten it.
-    Strict,
-}
 
 /// One day of contacts, as far as presence needs it.
 #[derive(Clone, Debug, Default)]
@@ -133,10 +122,6 @@ pub struct WeekdayStaffing {
 
 /// Shifts of one day. O(services · agents).
 pub fn shifts(day: &DayServices) -> Vec<Shift> {
-    inferred_shifts(day, Replay::Lenient)
-}
-
-fn inferred_shifts(day: &DayServices, replay: Replay) -> Vec<Shift> {
     let floor = Floor::of(day);
     let mut turns = Turns::default();
     let mut shifts: Vec<(Shift, ClassId, Vec<ClassId>)> = Vec::new();
@@ -170,9 +155,8 @@ fn inferred_shifts(day: &DayServices, replay: Replay) -> Vec<Shift> {
     turns.0.values_mut().for_each(|turns| turns.sort_unstable());
     let sat_idle = |(mut shift, first, after): (Shift, ClassId, Vec<ClassId>)| {
         let skills = often(&day.services[&shift.agent]);
-        let waiting = if replay == Replay::Strict { waiting_for(day, &skills) } else { Vec::new() };
-        let ready = |class, at| turns.ready(class, at).max(last_wait(&waiting, at).unwrap_or(At(i64::MIN)));
-        let gone = |at| turns.gone(&skills, at, next_wait(&waiting, at));
+        let ready = |class, at| turns.ready(class, at);
+        let gone = |at| turns.gone(&skills, at);
         shift.present = Service { from: ready(first, shift.present.from), until: gone(shift.present.until) };
         for (pause, class) in shift.breaks.iter_mut().zip(after) {
             pause.until = ready(class, pause.until).max(pause.from);
@@ -183,24 +167,14 @@ fn inferred_shifts(day: &DayServices, replay: Replay) -> Vec<Shift> {
     shifts.into_iter().map(sat_idle).collect()
 }
 
-/// When any contact of these classes waited, ascending.
-fn waiting_for(day: &DayServices, skills: &BTreeSet<ClassId>) -> Vec<(i64, i64)> {
-    joined(skills.iter().filter_map(|class| day.waits.get(class)).flatten().copied().collect())
-}
-
 /// The first time from `at` on at which somebody waited.
 fn next_wait(waiting: &[(i64, i64)], at: At) -> Option<At> {
     waiting.get(waiting.partition_point(|(_, until)| *until <= at.0 + PICK_UP_MS)).map(|(from, _)| At(*from).max(at))
 }
 
-/// The last time up to `at` at which somebody waited.
-fn last_wait(waiting: &[(i64, i64)], at: At) -> Option<At> {
-    waiting[..waiting.partition_point(|(from, _)| *from < at.0)].last().map(|(_, until)| At(*until).min(at))
-}
-
 /// As [`shifts`], but read from `states` for the agents whom they cover; and how many those are.
-pub(super) fn logged_shifts(day: &DayServices, states: &DayStates, replay: Replay) -> (Vec<Shift>, u64) {
-    let (mut shifts, mut logged) = (inferred_shifts(day, replay), 0);
+pub(super) fn logged_shifts(day: &DayServices, states: &DayStates) -> (Vec<Shift>, u64) {
+    let (mut shifts, mut logged) = (shifts(day), 0);
     for shift in &mut shifts {
         let Some(spans) = at_work(states, shift.agent, &day.services[&shift.agent]) else { continue };
         shift.present = Service { from: spans[0].from, until: spans[spans.len() - 1].until };
@@ -227,9 +201,9 @@ impl Turns {
 
     /// Until when an agent was there whose last service before he went out of sight ended at `from`. He had left when somebody
     /// was taken who had been idle for less: the middle between that and his service. Who was never passed over was there as long
-    /// as others were taken. `missed` is a time at which the agent is known to have left.
-    fn gone(&self, skills: &BTreeSet<ClassId>, from: At, missed: Option<At>) -> At {
-        let (mut passed_over, mut last) = (missed, from);
+    /// as others were taken.
+    fn gone(&self, skills: &BTreeSet<ClassId>, from: At) -> At {
+        let (mut passed_over, mut last) = (None, from);
         for turns in skills.iter().filter_map(|class| self.0.get(class)) {
             let later = &turns[turns.partition_point(|(taken, _)| *taken <= from)..];
             let passed = later.iter().find(|(_, idle)| *idle > from).map(|(taken, _)| *taken);
@@ -313,7 +287,7 @@ impl Presence {
         let intervals = (DAY_MS as u64).div_ceil(self.interval_ms) as usize;
         let midnight = day.midnight();
         let mut present = vec![0_u64; intervals];
-        let (shifts, logged) = logged_shifts(services, states, Replay::Lenient);
+        let (shifts, logged) = logged_shifts(services, states);
         self.logged_shifts += logged;
         self.looks.add(services, &shifts);
         self.hidden(services, &shifts);
@@ -491,23 +465,6 @@ mod tests {
         let until: Vec<At> = shifts(&day).iter().map(|shift| shift.present.until).collect();
         // The first is passed over at 500 s, not at 300 s; the second never is, and others are taken up to 500 s.
         assert_eq!(until, [At(300_000), At(500_000), At(600_000)]);
-    }
-
-    #[test]
-    fn in_a_strict_replay_an_agent_is_away_while_a_contact_waits_in_vain() {
-        let day = DayServices {
-            services: [
-                (AgentId(0), vec![service(0, 100), service(900, 1_000)]),
-                (AgentId(1), vec![service(0, 500), service(500, 960), service(960, 1_000)]),
-            ]
-            .into_iter()
-            .collect(),
-            waits: [(ClassId(0), vec![(200_000, 500_000), (800_000, 900_000), (950_000, 960_000)])].into_iter().collect(),
-            asked: [(ClassId(0), vec![0, 0, 200_000, 800_000, 950_000])].into_iter().collect(),
-        };
-        let away = |replay| inferred_shifts(&day, replay)[0].breaks.clone();
-        assert_eq!(away(Replay::Lenient), [service(300, 700).0]);
-        assert_eq!(away(Replay::Strict), [service(150, 900).0]);
     }
 
     #[test]

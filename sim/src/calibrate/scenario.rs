@@ -12,7 +12,7 @@ use super::fit::{Calibration, FittedClass};
 use super::handle::{Family, Handle};
 use super::idle::HiddenIdle;
 use super::patience::Patience;
-use super::presence::{self, DayServices, Replay, logged_shifts};
+use super::presence::{self, DayServices, logged_shifts};
 use super::states::{DayStates, at_work};
 use crate::kernel::{Purpose, Streams};
 use crate::scenario::{
@@ -83,23 +83,20 @@ pub struct RecordedDay<'a> {
 /// # Errors
 /// [`ScenarioError`].
 pub fn recorded_day(of: RecordedDay<'_>, fitted: &Calibration, policy: &str, streams: &Streams) -> Result<Scenario, ScenarioError> {
-    logged_day(of, &DayStates::new(), Replay::Lenient, fitted, policy, streams)
+    logged_day(of, &DayStates::new(), fitted, policy, streams)
 }
 
 pub(super) fn logged_day(
     of: RecordedDay<'_>,
     states: &DayStates,
-    replay: Replay,
     fitted: &Calibration,
     policy: &str,
     streams: &Streams,
 ) -> Result<Scenario, ScenarioError> {
-    let date = of.day.date();
+    let Scenario { name, demand, .. } = day_without_agents(of, fitted, policy, streams)?;
     let midnight = of.day.midnight();
-    let mut asked: BTreeMap<(ClassId, bool), Vec<f64>> = BTreeMap::new();
-    let high_shares = high_shares(of.contacts);
     let mut services = DayServices::default();
-    for (place, contact) in of.contacts.iter().enumerate() {
+    for contact in of.contacts {
         if let (Some(agent), Some(service)) = (contact.agent, contact.service()) {
             services.services.entry(agent).or_default().push((service, contact.class));
         }
@@ -110,47 +107,26 @@ pub(super) fn logged_day(
         if let Some(waited_ms @ 1..) = contact.waited_ms() {
             services.waits.entry(contact.class).or_default().push((contact.asked.0, contact.asked.later(waited_ms).0));
         }
-        let high = match contact.standing {
-            Standing::High => true,
-            Standing::Regular => false,
-            Standing::Unknown => {
-                let share = high_shares.get(&contact.class).copied().unwrap_or(0.0);
-                contact.waited_ms() == Some(0) && streams.for_(Purpose::ContactKind, place as u64).next_u01() < share
-            }
-        };
-        asked.entry((contact.class, high)).or_default().push(contact.asked.since(midnight) as f64 / 1_000.0);
-    }
-    if asked.is_empty() {
-        return Err(ScenarioError::Nobody { day: date });
     }
     if services.services.is_empty() {
-        return Err(ScenarioError::NoAgents { day: date });
+        return Err(ScenarioError::NoAgents { day: of.day.date() });
     }
-    let skills = skills(&services, &asked.keys().map(|(class, _)| *class).collect());
-    let mut demand = Vec::new();
-    for ((class, high), mut moments) in asked {
-        moments.sort_by(f64::total_cmp);
-        let name = of.names.class_name(class);
-        let mut one = demand_of(name, high, fitted)?;
-        one.arrivals = Some(Arrivals { recorded: Some(moments.into_iter().map(span).collect()), ..Arrivals::default() });
-        demand.push(one);
-    }
+    let skills = skills(&services, &services.asked.keys().copied().collect());
     let steps_away = steps_away_of(fitted);
     let demands: Vec<String> = demand.iter().map(|demand| demand.name.clone()).collect();
-    let group = logged_shifts(&services, states, replay)
+    let group = logged_shifts(&services, states)
         .0
         .into_iter()
         .map(|shift| {
             let name = of.names.agent_name(shift.agent);
-            let factor = factor_of(name, fitted);
+            let factor = self::handle_factor(name, fitted);
             // A factor that no digit of the file would show is left out.
             let told = (factor - 1.0).abs() > 1e-9;
             let handle_factor = demands.iter().filter(|_| told).map(|demand| (demand.clone(), factor)).collect();
             let from = shift.present.from.since(midnight);
             let until = shift.present.until.since(midnight).min(DAY_MS as u64);
             let own = &services.services[&shift.agent];
-            let is_strict = replay == Replay::Strict || at_work(states, shift.agent, own).is_some();
-            let work_ms = is_strict.then(|| at_work_ms(&shift, own));
+            let work_ms = at_work(states, shift.agent, own).map(|_| at_work_ms(&shift, own));
             let pause = |pause: &Service| {
                 let early_ms = work_ms.map_or(0, |at_work_ms| overrun_ms(*pause, own, at_work_ms));
                 let after_ms = pause.from.since(shift.present.from).saturating_sub(early_ms);
@@ -193,7 +169,44 @@ pub(super) fn logged_day(
             }
         })
         .collect();
-    Ok(whole(&format!("{date} as recorded"), policy, demand, group))
+    Ok(whole(&name, policy, demand, group))
+}
+
+/// A day's own arrivals with everything else from a calibration, and no group.
+///
+/// # Errors
+/// [`ScenarioError`].
+pub fn day_without_agents(
+    of: RecordedDay<'_>,
+    fitted: &Calibration,
+    policy: &str,
+    streams: &Streams,
+) -> Result<Scenario, ScenarioError> {
+    let midnight = of.day.midnight();
+    let mut asked: BTreeMap<(ClassId, bool), Vec<f64>> = BTreeMap::new();
+    let high_shares = high_shares(of.contacts);
+    for (place, contact) in of.contacts.iter().enumerate().filter(|(_, contact)| contact.asked_for_agent()) {
+        let high = match contact.standing {
+            Standing::High => true,
+            Standing::Regular => false,
+            Standing::Unknown => {
+                let share = high_shares.get(&contact.class).copied().unwrap_or(0.0);
+                contact.waited_ms() == Some(0) && streams.for_(Purpose::ContactKind, place as u64).next_u01() < share
+            }
+        };
+        asked.entry((contact.class, high)).or_default().push(contact.asked.since(midnight) as f64 / 1_000.0);
+    }
+    if asked.is_empty() {
+        return Err(ScenarioError::Nobody { day: of.day.date() });
+    }
+    let mut demand = Vec::new();
+    for ((class, high), mut moments) in asked {
+        moments.sort_by(f64::total_cmp);
+        let mut one = demand_of(of.names.class_name(class), high, fitted)?;
+        one.arrivals = Some(Arrivals { recorded: Some(moments.into_iter().map(span).collect()), ..Arrivals::default() });
+        demand.push(one);
+    }
+    Ok(whole(&format!("{} as recorded", of.day.date()), policy, demand, Vec::new()))
 }
 
 /// How long before a break the simulated agent has to stop taking contacts, to be away for as long on average.
@@ -353,7 +366,7 @@ pub(super) fn steps_away_of(fitted: &Calibration) -> Option<StepsAway> {
 }
 
 /// An agent's factor over the mean of all, 1 for one who is not known.
-fn factor_of(name: &str, fitted: &Calibration) -> f64 {
+pub fn handle_factor(name: &str, fitted: &Calibration) -> f64 {
     let place = fitted.agents.as_ref().and_then(|agents| agents.names.iter().position(|known| known == name));
     place.map_or(1.0, |place| factors(fitted)[place])
 }

@@ -45,7 +45,7 @@ impl From<Scenario> for WholeScenario {
     fn from(mut base: Scenario) -> Self {
         let channels = settings(&base.channel);
         base.channel.retain(is_channel);
-        Self { base, channels, peak_periods: Vec::new(), turns: Default::default(), campaigns: Vec::new() }
+        Self { base, channels, peak_periods: Vec::new(), turns: Default::default(), campaigns: Vec::new(), pauses: None }
     }
 }
 

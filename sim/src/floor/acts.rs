@@ -61,6 +61,9 @@ impl Floor<'_> {
 
     #[inline]
     fn begins(&mut self, slot: u32, now: u64) {
+        if !self.pausing.is_empty() && self.skips_queue(slot, now) {
+            return;
+        }
         if self.setup.has_turns {
             self.draw_turns(slot, now);
         }
@@ -504,10 +507,14 @@ impl Floor<'_> {
     #[inline(always)]
     pub(super) fn releases(&mut self, slot: u32, now: u64) {
         let contact = &self.contacts[slot as usize];
-        let (id, units) = (contact.agent, self.setup.demands[usize::from(contact.demand)].weight);
+        let demand = &self.setup.demands[usize::from(contact.demand)];
+        let (id, units) = (contact.agent, demand.weight);
         let number = contact.number;
         self.tell(Happened::Releases { at_ms: now, contact: number, agent: id });
         self.forget(slot);
+        if demand.has_pauses {
+            self.begins_pause(id, now);
+        }
         self.frees_units(id, number, units, now);
     }
 

@@ -68,11 +68,10 @@ impl Floor<'_> {
 
     /// An agent is at his desk again; whether that is a moment of the day: it is when he finds somebody to serve.
     pub(super) fn is_back(&mut self, id: u32, entry: EntryId, now: u64) -> bool {
-        let agent = &mut self.agents[id as usize];
-        if agent.desk != Desk::Called(entry) {
+        if self.agents[id as usize].desk != Desk::Called(entry) || self.stays_away(id) {
             return false;
         }
-        agent.desk = Desk::At;
+        self.agents[id as usize].desk = Desk::At;
         self.settle(id, now);
         self.agents[id as usize].held > 0 || self.diallers.iter().any(|dialler| dialler.running_from.is_some())
     }

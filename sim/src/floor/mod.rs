@@ -7,7 +7,7 @@
 //! - `setup`: names become places, spreads become samplers; the last errors of a scenario are told here;
 //! - `roster`: who comes and goes when; `people`: seats as agents hold them;
 //! - `contact`: one customer's state and the draws that came with it;
-//! - `play`: the loop over three sources of time; `acts`: what each event does; `away`: agents who leave their desk; `pools`: AI
+//! - `play`: the loop over three sources of time; `acts`: what each event does; `away`, `pauses`: agents who leave their desk; `pools`: AI
 //!   agents; `trunks`: limited lines; `peak`: peak plans; `turns`: conversations of several turns;
 //! - `dialler`: an outbound campaign's list and counts; `outbound`: its calls;
 //! - `resume`: a run that starts from a live state;
@@ -23,6 +23,7 @@ mod fair;
 mod hours;
 mod outbound;
 mod outcome;
+mod pauses;
 mod peak;
 mod people;
 mod play;

@@ -181,6 +181,10 @@ pub(super) struct Area {
 }
 
 impl Area {
+    pub(super) fn level(&self) -> u64 {
+        self.level
+    }
+
     #[inline]
     pub(super) fn up(&mut self, now: u64) {
         self.to(now);

@@ -22,6 +22,8 @@ pub(super) struct Agent {
     pub away: u16,
     /// Whether he sits at his desk, where his group leaves it at times.
     pub desk: Desk,
+    /// Whether the return that `desk` names is only proposed, as that from a pause is.
+    pub is_pausing: bool,
     /// Draws of leaving it and coming back; elsewhere, because most agents have none and all are read often.
     pub steps: Option<Box<Stream>>,
     /// Open in the market.
@@ -56,6 +58,7 @@ impl Agent {
             there: false,
             away: 0,
             desk: Desk::At,
+            is_pausing: false,
             steps,
             open: false,
             busy: 0,
@@ -81,6 +84,7 @@ impl Agent {
         if !wanted {
             // Who comes back from a break or for another shift sits down.
             self.desk = Desk::At;
+            self.is_pausing = false;
         }
         let ready = wanted && self.desk == Desk::At;
         let opened = ready && !self.open;

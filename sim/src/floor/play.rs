@@ -10,6 +10,7 @@ use super::dialler::{CAMPAIGNS, CampaignOutcome, Dialler};
 use super::fair::Windows;
 use super::outbound::Outbound;
 use super::outcome::{Area, DemandOutcome, GroupOutcome, IntervalOutcome, Replication};
+use super::pauses::{PAUSES, Pausing};
 use super::people::{Agent, Areas};
 use super::pools::Pool;
 use super::roster::Change;
@@ -207,6 +208,10 @@ pub(super) struct Floor<'s> {
     pub areas: Vec<Areas>,
     /// Agents who may be away from their desk.
     pub left: BTreeSet<u32>,
+    /// By agent; empty without pauses.
+    pub pausing: Vec<Pausing>,
+    /// Decides which contacts never join their queue.
+    pub unqueued: Stream,
     pub coming: Vec<Coming>,
     pub pools: Vec<Pool>,
     /// Free lines by channel.
@@ -319,6 +324,11 @@ impl<'s> Floor<'s> {
             changes: setup.roster.changes(&streams, mirrored),
             areas: vec![Areas::default(); setup.groups.len()],
             left: BTreeSet::new(),
+            pausing: (1..=agents.len())
+                .filter(|_| setup.scenario.pauses.is_some())
+                .map(|agent| Pausing::new(stream(Purpose::HiddenIdle, PAUSES + agent)))
+                .collect(),
+            unqueued: stream(Purpose::HiddenIdle, PAUSES),
             pools: setup.pools.iter().map(|pool| Pool::new(pool.allowed)).collect(),
             free_trunks: setup
                 .scenario

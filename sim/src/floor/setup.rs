@@ -11,6 +11,7 @@ use crate::compat::ReleasedParts;
 use crate::kernel::sample::{SampleError, Uniform, normal_quantile};
 use crate::kernel::{Mrg32k3a, Purpose, Stream, Streams};
 use crate::report::Tally;
+use crate::scenario::pauses::ByPhase;
 use crate::scenario::serving::may_get;
 use crate::scenario::{AtEnd, Busyness, Demand, Profile, Repeat, Scenario, Spread, WholeScenario};
 use crate::workload::Sampler;
@@ -117,6 +118,10 @@ pub(super) struct DemandSetup {
     pub has_fate: bool,
     /// Demand whose stream of busyness it shares, and how it is drawn.
     pub busyness: Option<(usize, Busyness)>,
+    /// Whether agents pause after its contacts.
+    pub has_pauses: bool,
+    /// The share that never joins the queue.
+    pub unqueued: f64,
 }
 
 #[derive(Clone, Debug)]
@@ -128,6 +133,8 @@ pub(super) struct GroupSetup {
     pub steps_away: Option<(f64, Sampler)>,
     /// By demand: whether its agents may ever get such a contact; empty for those who never leave.
     pub serves: Vec<bool>,
+    /// Multipliers on the rate of returning from a pause.
+    pub pause_factors: ByPhase,
     /// By demand.
     pub handle_factor: Vec<f64>,
     /// Spread of agents' own factors.
@@ -225,7 +232,7 @@ impl Setup {
     pub(super) fn unchecked(whole: WholeScenario, policy: WholePolicy) -> Result<Self, SetupError> {
         let (scenario, queues) = (whole.base(), &policy.base().queues);
         let demands = (0..scenario.demand.len()).map(|i| demand(&whole, i)).collect::<Result<Vec<_>, _>>()?;
-        let groups = (0..scenario.group.len()).map(|i| group(scenario, &policy, i)).collect::<Result<Vec<_>, _>>()?;
+        let groups = (0..scenario.group.len()).map(|i| group(&whole, &policy, i)).collect::<Result<Vec<_>, _>>()?;
         let pools = (0..scenario.ai.len()).map(|i| pool(scenario, i)).collect::<Result<Vec<_>, _>>()?;
         let roster = Roster::new(scenario)?;
         let steps: usize = queues.iter().map(|queue| queue.steps.len()).max().unwrap_or(1);
@@ -440,6 +447,8 @@ fn demand(whole: &WholeScenario, i: usize) -> Result<DemandSetup, SetupError> {
             || demand.transfer.is_some()
             || demand.callback.is_some(),
         busyness: busyness.map(|busyness| (source, busyness)),
+        has_pauses: whole.pauses.as_ref().is_some_and(|pauses| pauses.follow(demand.queue_name())),
+        unqueued: whole.pauses.as_ref().and_then(|pauses| pauses.unqueued.get(demand.queue_name())).copied().unwrap_or(0.0),
     })
 }
 
@@ -450,8 +459,12 @@ fn ranked(confidence: &[f64]) -> Vec<f64> {
     ranked
 }
 
-fn group(scenario: &Scenario, policy: &WholePolicy, i: usize) -> Result<GroupSetup, SetupError> {
+fn group(whole: &WholeScenario, policy: &WholePolicy, i: usize) -> Result<GroupSetup, SetupError> {
+    let scenario = whole.base();
     let group = &scenario.group[i];
+    let pauses = whole.pauses.as_ref();
+    let ring =
+        pauses.and_then(|pauses| crate::scenario::Span::from_seconds(pauses.ring_s?)).map(|value| Spread::Constant { value });
     let optional = |field: &str, spread: &Option<Spread>| {
         spread.as_ref().map(|spread| sampler(format!("group[{i}].{field}"), spread)).transpose()
     };
@@ -470,10 +483,11 @@ fn group(scenario: &Scenario, policy: &WholePolicy, i: usize) -> Result<GroupSet
             units: group.units,
             cost_ms: group.cost.whole_ms() as i64,
         },
-        accept: optional("accept", &group.accept)?,
+        accept: optional("accept", &group.accept.clone().or(ring))?,
         hidden_idle: optional("hidden_idle", &group.hidden_idle)?,
         steps_away: steps_away.transpose()?,
-        serves: scenario.demand.iter().filter(|_| group.steps_away.is_some()).map(serves).collect(),
+        serves: scenario.demand.iter().filter(|_| group.steps_away.is_some() || pauses.is_some()).map(serves).collect(),
+        pause_factors: pauses.and_then(|pauses| pauses.group.get(&group.name)).copied().unwrap_or([1.0; 3]),
         handle_factor: scenario.demand.iter().map(|d| group.handle_factor.get(&d.name).copied().unwrap_or(1.0)).collect(),
         agents_differ: if group.handle_cv > 0.0 { Some(sampler(format!("group[{i}].handle_cv"), &differ)?) } else { None },
         factors: group.handle_factors.clone(),

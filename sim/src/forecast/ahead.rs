@@ -6,6 +6,7 @@
 use super::accuracy::QUANTILES;
 use super::answer::Moments;
 use super::core::{Events, Model};
+use super::intraday::{Counted, Level};
 use super::paths::Factor;
 use super::series::{Paths, Series};
 use crate::calibrate::contact::{At, DAY_MS, DayNumber};
@@ -73,14 +74,14 @@ impl Ahead {
     pub fn of(question: &Question<'_>) -> Result<Self, AheadError> {
         let Question { series, events, first, .. } = *question;
         let days: Vec<DayNumber> = (0..question.days as i64).map(|n| DayNumber(first.0 + n)).collect();
-        let model = Model::fit(series, events, first).ok_or(AheadError::Short)?;
+        let (model, trend) = Model::with_trend(series, events, first).ok_or(AheadError::Short)?;
         let until = DayNumber(first.0 + question.days as i64).midnight();
         let answer = question.answer.filter(|answer| answer.range(first.midnight()..until).next().is_some());
         let came: Vec<f64> = series.days.get(&first).filter(|_| question.begun).cloned().unwrap_or_default();
         let came = |day: usize, interval: usize| came.get(interval).copied().filter(|y| day == 0 && y.is_finite());
         let mut around = Vec::new();
         for (at, day) in days.iter().enumerate() {
-            let mut expected = model.day(*day, events);
+            let (mut expected, mut factor) = model.day_ahead(*day, events, &trend);
             if let Some(answer) = answer {
                 for (interval, expected) in expected.iter_mut().enumerate() {
                     let moment = series.at(*day, interval);
@@ -92,10 +93,9 @@ impl Ahead {
                     }
                 }
             }
-            let factor = match series.days.get(day) {
-                Some(observed) if at == 0 && question.begun && answer.is_none() => model.updated(*day, events, observed),
-                _ => model.factor(),
-            };
+            if let Some(observed) = series.days.get(day).filter(|_| at == 0 && question.begun && answer.is_none()) {
+                factor = follow(&model, series.step_s, observed, &mut expected);
+            }
             around.push((expected, factor));
         }
         let mut paths = model.around(&around, question.paths, question.streams);
@@ -148,6 +148,24 @@ impl Ahead {
         let before = before.cloned().unwrap_or_default();
         Arrivals { rate: None, recorded: None, contacts: Some(contacts), grid: Some(step), busyness, ..before }
     }
+}
+
+/// Moves the rest of a day that has begun to its present level, and gives what is known of the factor of that rest.
+fn follow(model: &Model, step_s: u32, observed: &[f64], expected: &mut [f64]) -> Factor {
+    let known = observed.iter().rposition(|count| count.is_finite()).map_or(0, |last| last + 1);
+    let counted = |(came, expected): (&f64, &f64)| {
+        if came.is_finite() { Counted { came: *came, expected: *expected } } else { Counted::default() }
+    };
+    let so_far: Vec<Counted> = observed[..known].iter().zip(&*expected).map(counted).collect();
+    let level = Level::of_forecast(model.day_variance.sqrt(), model.interval_variance.sqrt(), &so_far, step_s.into());
+    let mut deviation = 0.0;
+    for (later, contacts) in expected[known..].iter_mut().enumerate() {
+        let Factor { mean, variance } = level.ahead((later as f64 + 0.5) * f64::from(step_s));
+        deviation += *contacts * variance.sqrt();
+        *contacts *= mean;
+    }
+    let rest: f64 = expected[known..].iter().sum();
+    Factor { mean: 1.0, variance: if rest > 0.0 { deviation * deviation / (rest * rest) } else { 0.0 } }
 }
 
 /// The busyness of arrivals whose days, and whose intervals of length `step`, have these relative variances beyond Poisson.

@@ -1,15 +1,17 @@
 //! The model: a day is level × weekday × event, and an interval is its share of that by the weekday's profile.
 //!
+//! Incidents are left out, and earlier days are scaled to the present level and opening hours.
 //! The level is an exponentially weighted mean of ordinary days. Outliers, such as a holiday that nobody named, do not move it.
 //! The result is then blended with the mean of the last four weeks, as far as that would have helped on the latest weeks. The
 //! noise around the forecast is in [`super::paths`].
 
 use super::factors::{Factors, Total, is_outlier, local_level};
 use super::holidays::{weekday_like, without_factor};
-use super::one_off::in_usual_hours;
+use super::incidents::regular;
 use super::profile;
 use super::recent::four_week_mean;
 use super::series::Series;
+use super::trend::Trend;
 use crate::calibrate::contact::DayNumber;
 use std::collections::BTreeMap;
 
@@ -26,7 +28,7 @@ const LEVEL_WEIGHTS: [f64; 5] = [0.05, 0.1, 0.2, 0.35, 0.5];
 const BLENDS: [f64; 3] = [0.5, 0.75, 1.0];
 const BLEND_WEEKS: i64 = 8;
 /// Open days below which there is no model.
-const LEAST_DAYS: usize = 8;
+pub(super) const LEAST_DAYS: usize = 8;
 
 /// A fitted model.
 #[derive(Clone, Debug, PartialEq)]
@@ -52,12 +54,25 @@ pub struct Model {
 impl Model {
     /// Fits the days before `before`; `None` with fewer than eight open ones. O(days · intervals · choices).
     pub fn fit(series: &Series, events: &Events, before: DayNumber) -> Option<Self> {
-        let series = &*in_usual_hours(series, events, before);
+        Self::with_trend(series, events, before).map(|(model, _)| model)
+    }
+
+    /// The model at the level of the history's last day, and how that level moves.
+    pub(super) fn with_trend(series: &Series, events: &Events, before: DayNumber) -> Option<(Self, Trend)> {
+        let mut series = regular(series, events, before);
+        let trend = Trend::fit(&series, events, before);
+        if trend.moves() {
+            for (day, counts) in series.to_mut().days.range_mut(..before) {
+                let factor = trend.factor(*day);
+                counts.iter_mut().for_each(|count| *count /= factor);
+            }
+        }
+        let series = &*series;
         let mut model = Self::seasonal(series, events, before)?;
         // Weeks count from the end of the history, however far ahead the first day lies.
         let end = DayNumber(series.days.range(..before).next_back()?.0.0 + 1);
         model.blend(series, events, end, best_blend(series, events, end));
-        Some(model)
+        Some((model, trend))
     }
 
     fn seasonal(series: &Series, events: &Events, before: DayNumber) -> Option<Self> {

@@ -5,11 +5,15 @@ use super::factors::CLOSED_AFTER;
 use super::one_off::{CONTACTS_MIN, contacts_outside, in_usual_hours, open_intervals};
 use super::series::Series;
 use crate::calibrate::contact::DayNumber;
+use std::borrow::Cow;
+use std::ops::Range;
 
 /// The days on which a forecast's level rests.
 const RECENT_DAYS: i64 = 56;
 /// The weeks for which earlier opening hours still distort a forecast.
-const SETTLING_WEEKS: usize = 6;
+const SETTLING_WEEKS: usize = 8;
+/// Shorter hours on fewer days may be those of a holiday week.
+const SHORTER_DAYS_MIN: usize = 6;
 
 /// A weekday's observed days before `before` that carry no event, with their contacts, oldest first.
 fn ordinary(series: &Series, events: &Events, before: DayNumber, weekday: usize) -> Vec<(DayNumber, f64)> {
@@ -62,26 +66,66 @@ pub fn lone_days(series: &Series, events: &Events, before: DayNumber) -> Vec<Day
     (0..7).filter_map(lone).collect()
 }
 
-/// The first day of opening hours that changed in the last weeks before `before`, if at least two days have them.
-pub fn hours_changed(series: &Series, events: &Events, before: DayNumber) -> Option<DayNumber> {
-    let series = &*in_usual_hours(series, events, before);
-    let hours = |days: &[(DayNumber, f64)]| {
-        let open = days.iter().filter_map(|(day, _)| open_intervals(&series.days[day]));
-        open.reduce(|a, b| a.start.min(b.start)..a.end.max(b.end)).unwrap_or(0..0)
-    };
-    let exceed = |days: &[(DayNumber, f64)], others: &[(DayNumber, f64)]| {
-        days.iter().all(|(day, _)| contacts_outside(series, *day, hours(others)))
+/// Opening hours that changed in the last weeks.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NewHours {
+    /// The first day with them.
+    pub first: DayNumber,
+    /// Whether they have lasted long enough for a forecast to keep to them.
+    pub are_followed: bool,
+    /// The days with them, by weekday.
+    days: Vec<Vec<DayNumber>>,
+}
+
+/// The opening hours that changed in the last weeks before `before`, if at least two days have them.
+pub fn hours_changed(series: &Series, events: &Events, before: DayNumber) -> Option<NewHours> {
+    new_hours(&in_usual_hours(series, events, before), events, before)
+}
+
+fn hours(series: &Series, days: impl Iterator<Item = DayNumber>) -> Range<usize> {
+    let open = days.filter_map(|day| open_intervals(&series.days[&day]));
+    open.reduce(|a, b| a.start.min(b.start)..a.end.max(b.end)).unwrap_or(0..0)
+}
+
+fn new_hours(series: &Series, events: &Events, before: DayNumber) -> Option<NewHours> {
+    let exceed = |days: &[DayNumber], others: &[DayNumber]| {
+        let usual = hours(series, others.iter().copied());
+        days.iter().all(|day| contacts_outside(series, *day, usual.clone()))
     };
     let changed = |weekday: usize| {
-        let days = ordinary(series, events, before, weekday);
-        (1..=SETTLING_WEEKS.min(days.len().saturating_sub(2))).find_map(|weeks| {
+        let days: Vec<DayNumber> = ordinary(series, events, before, weekday).into_iter().map(|(day, _)| day).collect();
+        // The longest run, because a shorter one would take days with the new hours for old ones.
+        (1..=SETTLING_WEEKS.min(days.len().saturating_sub(2))).rev().find_map(|weeks| {
             let (old, new) = days.split_at(days.len() - weeks);
             let old = &old[old.len().saturating_sub(CLOSED_AFTER)..];
-            let has_closed = weeks >= CLOSED_AFTER && hours(new).is_empty();
-            (!has_closed && (exceed(new, old) || exceed(old, new))).then_some((new[0].0, weeks))
+            let has_closed = weeks >= CLOSED_AFTER && hours(series, new.iter().copied()).is_empty();
+            let is_longer = exceed(new, old);
+            (!has_closed && (is_longer || exceed(old, new))).then(|| (new.to_vec(), is_longer))
         })
     };
-    let changes: Vec<(DayNumber, usize)> = (0..7).filter_map(changed).collect();
-    let days: usize = changes.iter().map(|(_, weeks)| weeks).sum();
-    changes.iter().map(|(day, _)| *day).min().filter(|_| days >= 2)
+    let (days, are_longer): (Vec<Vec<DayNumber>>, Vec<bool>) = (0..7).filter_map(changed).unzip();
+    let all = || days.iter().flatten().copied();
+    let stays_open = all().all(|day| series.total(day) > Some(0.0));
+    let are_followed = stays_open && (all().count() >= SHORTER_DAYS_MIN || !are_longer.contains(&false));
+    let first = all().min().filter(|_| all().count() >= 2)?;
+    Some(NewHours { first, are_followed, days })
+}
+
+/// The series as if it had always had the hours that it has before `before`. An earlier day gets the profile of its weekday's days
+/// since, at its own level in the hours that both have.
+pub(super) fn in_present_hours<'a>(mut series: Cow<'a, Series>, events: &Events, before: DayNumber) -> Cow<'a, Series> {
+    for new in new_hours(&series, events, before).filter(|new| new.are_followed).into_iter().flat_map(|new| new.days) {
+        let mean = |at: usize| {
+            let seen = || new.iter().map(|day| series.days[day][at]).filter(|count| count.is_finite());
+            seen().sum::<f64>() / seen().count().max(1) as f64
+        };
+        let profile: Vec<f64> = (0..series.intervals()).map(mean).collect();
+        let earlier = series.to_mut().days.range_mut(..new[0]);
+        for (_, counts) in earlier.filter(|(day, _)| day.weekday() == new[0].weekday() && !events.contains_key(day)) {
+            let shared = || counts.iter().zip(&profile).filter(|(old, new)| **old > 0.0 && **new > 0.0);
+            let level = shared().map(|(old, _)| old).sum::<f64>() / shared().map(|(_, new)| new).sum::<f64>();
+            *counts = profile.iter().map(|count| if level.is_finite() { count * level } else { *count }).collect();
+        }
+    }
+    series
 }

@@ -3,7 +3,8 @@
 //! - [`series`]: counts on a grid of days and intervals; `unique_id, ds, y` files in and out, so that other engines plug in;
 //! - [`core`]: the model (level · weekday · shape · event), fitted with shrinkage, and what it says of a day;
 //! - [`events`]: days that are unlike others, by name; [`holidays`]: those of a country;
-//! - [`paths`]: whole sample days of the Gamma-Poisson noise around it, and the update of a day that has begun;
+//! - [`paths`]: whole sample days of the Gamma-Poisson noise around it; `intraday`: the level of a day that has begun;
+//! - `trend`, `incidents`, `irregular`: growth and new levels, days to leave out, and new opening hours;
 //! - [`answer`]: what another engine says of the same days;
 //! - [`ahead`]: the days ahead, and how they come in a scenario;
 //! - [`aht`]: handle time by weekday and interval; [`long_range`]: daily volume with growth and yearly seasons;
@@ -17,11 +18,14 @@ pub mod series;
 pub mod core;
 pub mod events;
 mod factors;
+pub(crate) mod incidents;
+pub(crate) mod intraday;
 pub(crate) mod irregular;
 pub(crate) mod one_off;
 pub mod paths;
 pub(crate) mod profile;
 mod recent;
+pub(crate) mod trend;
 
 pub mod answer;
 

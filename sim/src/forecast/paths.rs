@@ -9,6 +9,7 @@
 
 use super::core::{Events, Model};
 use super::series::Paths;
+use super::trend::Trend;
 use crate::calibrate::contact::DayNumber;
 use crate::kernel::sample::{Distribution, standard_exponential};
 use crate::kernel::{Mrg32k3a, Purpose, Streams};
@@ -28,7 +29,15 @@ impl Model {
         Factor { mean: 1.0, variance: self.day_variance }
     }
 
-    /// The factor of a day of which the first counts are known; `observed` may be shorter than the day, NaN where not observed.
+    /// What a day is expected to bring by interval, with the trend, and its factor.
+    pub(super) fn day_ahead(&self, day: DayNumber, events: &Events, trend: &Trend) -> (Vec<f64>, Factor) {
+        let growth = trend.factor(day);
+        let expected = self.day(day, events).into_iter().map(|contacts| contacts * growth).collect();
+        (expected, Factor { mean: 1.0, variance: self.day_variance + trend.variance(day) })
+    }
+
+    /// The factor of an ordinary day of which the first counts are known; `observed` may be shorter than the day, NaN where not
+    /// observed. It holds for the whole day; [`Ahead`](super::ahead::Ahead) also follows a surge.
     pub fn updated(&self, day: DayNumber, events: &Events, observed: &[f64]) -> Factor {
         let expected = self.day(day, events);
         let (mut came, mut mean, mut squares) = (0.0, 0.0, 0.0);

@@ -67,14 +67,15 @@ impl Rolling {
             let before = DayNumber(origin);
             let ahead: Vec<DayNumber> =
                 (0..self.ahead as i64).map(|n| DayNumber(origin + n)).filter(|day| series.days.contains_key(day)).collect();
-            if let Some(model) = Model::fit(series, events, before) {
+            if let Some((model, trend)) = Model::with_trend(series, events, before) {
                 origins += 1;
-                let paths = model.paths(&ahead, events, model.factor(), self.paths, streams);
+                let expected: Vec<_> = ahead.iter().map(|day| model.day_ahead(*day, events, &trend)).collect();
+                let paths = model.around(&expected, self.paths, streams);
                 for (at, day) in ahead.iter().enumerate() {
                     let Some(naive) = naive(series, *day, before) else { continue };
                     let mean = four_week_mean(series, events, before, day.weekday());
                     for (interval, ((actual, forecast), naive)) in
-                        series.days[day].iter().zip(model.day(*day, events)).zip(naive).enumerate()
+                        series.days[day].iter().zip(expected[at].0.iter().copied()).zip(naive).enumerate()
                     {
                         if !actual.is_finite() || !naive.is_finite() {
                             continue;
@@ -84,7 +85,7 @@ impl Rolling {
                             answer_pairs.push(Pair { actual: *actual, forecast: said.mean(), quantiles: said.quantiles() });
                         }
                         let quantiles = (self.paths > 0).then(|| {
-                            let mut drawn: Vec<f64> = paths.paths.iter().map(|path| path[at][interval]).collect();
+                            let mut drawn: Vec<f64> = paths.iter().map(|path| path[at][interval]).collect();
                             drawn.sort_by(f64::total_cmp);
                             QUANTILES.map(|tau| quantile(&drawn, tau))
                         });

@@ -219,6 +219,10 @@ fn whole(whole: &WholeScenario, faults: &mut Faults<'_>) {
     let scenario = whole.base();
     campaign::check(&whole.campaigns, scenario.length, faults);
     peak_plans::check(whole.peak_periods(), faults);
+    if let Some(pauses) = &whole.pauses {
+        pauses.check(faults);
+        pauses.check_names(scenario, faults);
+    }
     faults.span_above_zero("length", scenario.length);
     if scenario.warm_up.ms() + scenario.cool_down.ms() >= scenario.length.ms() && scenario.length.whole_ms() > 0 {
         faults.add("warm_up", "warm-up and cool-down leave nothing to count", "shorten them, or increase length");

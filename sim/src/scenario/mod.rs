@@ -16,6 +16,7 @@ mod groups;
 mod machines;
 mod mean;
 mod moment;
+pub(crate) mod pauses;
 mod peak;
 mod peak_plans;
 mod place;
@@ -53,6 +54,7 @@ pub use work::{BREAKS_MAX, KINDS_MAX, PEOPLE_MAX};
 pub fn schema() -> serde_json::Value {
     let mut schema = schemars::schema_for!(Scenario).to_value();
     campaign::add_to_schema(&mut schema);
+    pauses::add_to_schema(&mut schema);
     peak_plans::add_to_schema(&mut schema);
     turns::add_to_schema(&mut schema);
     schema

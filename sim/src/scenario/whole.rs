@@ -5,6 +5,7 @@ use super::channel::{ChannelSettings, ChannelTable, PreferredAgent};
 use super::fair::FairnessGoals;
 use super::file::Scenario;
 use super::groups::{AiPool, Group};
+use super::pauses::{self, Pauses};
 use super::peak_plans::{self, PeakPeriod};
 use super::plan::Plan;
 use super::turns::{self, DemandTable, Turns};
@@ -15,7 +16,8 @@ use toml::de::{DeTable, DeValue};
 
 /// Everything that a scenario file says.
 ///
-/// Pass this value on, and not its [`base`](Self::base): the base alone has no trunks, preferred agents, turns, peak periods or campaigns.
+/// Pass this value on, and not its [`base`](Self::base): the base alone has no trunks, preferred agents, turns, peak periods,
+/// campaigns or pauses.
 #[derive(Clone, Debug, PartialEq)]
 pub struct WholeScenario {
     pub(crate) base: Scenario,
@@ -24,6 +26,7 @@ pub struct WholeScenario {
     /// By the demand's name.
     pub(crate) turns: BTreeMap<String, Turns>,
     pub(crate) campaigns: Vec<Campaign>,
+    pub(crate) pauses: Option<Pauses>,
 }
 
 /// A scenario's outbound campaigns.
@@ -56,6 +59,7 @@ impl WholeScenario {
             peak_periods: self.peak_periods.clone(),
             turns: self.turns.clone(),
             campaigns: self.campaigns.clone(),
+            pauses: self.pauses.clone(),
         }
     }
 
@@ -135,8 +139,9 @@ impl WholeScenario {
         let periods = take(peak_plans::KEY).map(Vec::deserialize).transpose()?;
         let channels = take("channel").map(Vec::deserialize).transpose()?;
         let campaigns = take(campaign::KEY).map(Vec::deserialize).transpose()?.unwrap_or_default();
+        let pauses = take(pauses::KEY).map(Pauses::deserialize).transpose()?;
         let base = Scenario::deserialize(toml::de::Deserializer::from(document))?;
-        Ok(Self { campaigns, ..Self::of_tables(base, channels, periods, turns) })
+        Ok(Self { campaigns, pauses, ..Self::of_tables(base, channels, periods, turns) })
     }
 
     fn of_tables(base: Scenario, channels: Option<Vec<ChannelTable>>, periods: Option<Vec<PeakPeriod>>, turns: Vec<Turns>) -> Self {
@@ -148,6 +153,7 @@ impl WholeScenario {
             peak_periods: periods.unwrap_or_default(),
             turns,
             campaigns: Vec::new(),
+            pauses: None,
         }
     }
 }
@@ -158,11 +164,15 @@ impl<'de> Deserialize<'de> for WholeScenario {
             let periods = document.remove(peak_plans::KEY).map(Vec::deserialize).transpose()?;
             let channels = document.remove("channel").map(Vec::deserialize).transpose()?;
             let campaigns = document.remove(campaign::KEY).map(Vec::deserialize).transpose()?.unwrap_or_default();
+            let pauses = document.remove(pauses::KEY).map(Pauses::deserialize).transpose()?;
             let demands = document.get_mut("demand").and_then(serde_json::Value::as_array_mut).into_iter().flatten();
             let tables = demands.filter_map(serde_json::Value::as_object_mut);
             let turns = tables.map(|table| Turns::take(|key| table.remove(key))).collect::<Result<Vec<_>, _>>()?;
-            serde_json::from_value(document.into())
-                .map(|base| Self { campaigns, ..Self::of_tables(base, channels, periods, turns) })
+            serde_json::from_value(document.into()).map(|base| Self {
+                campaigns,
+                pauses,
+                ..Self::of_tables(base, channels, periods, turns)
+            })
         };
         read(Deserialize::deserialize(deserializer)?).map_err(D::Error::custom)
     }
@@ -187,6 +197,8 @@ impl Serialize for WholeScenario {
             #[serde(skip_serializing_if = "<[_]>::is_empty")]
             campaign: &'a [Campaign],
             #[serde(skip_serializing_if = "Option::is_none")]
+            pauses: Option<&'a Pauses>,
+            #[serde(skip_serializing_if = "Option::is_none")]
             plan: Option<Plan>,
             #[serde(skip_serializing_if = "Option::is_none")]
             fairness: Option<FairnessGoals>,
@@ -203,6 +215,7 @@ impl Serialize for WholeScenario {
             channel,
             peak_plan: &self.peak_periods,
             campaign: &self.campaigns,
+            pauses: self.pauses.as_ref(),
             plan: base.plan.take(),
             fairness: base.fairness.take(),
             base,

@@ -273,6 +273,7 @@ pub(crate) fn snapshot(lines: &[Line], now: u64, observed_ms: u64) -> Snapshot {
         agents.extend(vec![line.agent(); line.agents_at(now)]);
     }
     Snapshot {
+        pauses: None,
         now: Timestamp(BEGINS + now),
         observed_ms,
         policy: WholePolicy::parse("policy", POLICY).expect("a policy"),

@@ -36,7 +36,7 @@ pub enum Encoding {
 /// What a column can be.
 pub const ROLES: [&str; 9] = ["time", "class", "outcome", "wait_s", "answered", "handle_s", "ended", "agent", "customer"];
 /// Columns that only the table reader of `tidegate-exchange` takes; it combines them into [`ROLES`].
-const PARTS: [&str; 4] = ["date", "talk_s", "hold_s", "wrap_s"];
+const PARTS: [&str; 6] = ["date", "talk_s", "hold_s", "wrap_s", "total_s", "direction"];
 /// Which words stand for what, beside `priority`'s column.
 const WORDS: [&str; 4] = ["served", "abandoned", "left", "high"];
 /// Longest wait or service that is believed: 30 days.

@@ -1,0 +1,87 @@
+//! Incidents: days that nobody named as an event, on which far more or far fewer contacts came than on that weekday in
+//! the weeks around.
+//!
+//! An outage or a mailing says nothing about the next week, so the models leave such a day out.
+
+use super::core::{Events, LEAST_DAYS};
+use super::irregular::in_present_hours;
+use super::one_off::in_usual_hours;
+use super::series::Series;
+use super::trend::Trend;
+use crate::calibrate::contact::DayNumber;
+use crate::calibrate::stats::quantile;
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+/// The weeks on each side that show a weekday's usual contacts, and how many of them must have been observed.
+const WEEKS: i64 = 4;
+const WEEKS_MIN: usize = 2;
+/// The share of a usual day by which its contacts, or those of its worst hours, exceed the usual ones.
+const DAY_EXCESS: f64 = 0.5;
+const HOURS_EXCESS: f64 = 0.25;
+/// A day with less than this share of the quietest other is an incident too.
+const QUIET_SHARE: f64 = 0.5;
+/// An hour is among the worst with so many times its usual contacts.
+const HOUR_FACTOR: f64 = 2.5;
+/// Standard deviations of Poisson's that chance cannot explain.
+const SURPRISE: f64 = 6.0;
+/// So many such days in a row at the end of the history are a new level.
+const NEW_LEVEL_DAYS: usize = 4;
+
+/// The days before `before` without one-off openings and incidents, in the present opening hours.
+pub(super) fn regular<'a>(series: &'a Series, events: &Events, before: DayNumber) -> Cow<'a, Series> {
+    let mut series = in_present_hours(in_usual_hours(series, events, before), events, before);
+    let found = incidents(&series, events, before);
+    if !found.is_empty() && series.days.range(..before).count() >= found.len() + LEAST_DAYS {
+        series.to_mut().days.retain(|day, _| !found.contains_key(day));
+    }
+    series
+}
+
+/// What a forecast from the days before `before` leaves out as incidents, each with its usual contacts, and how its level moves.
+pub fn level_changes(series: &Series, events: &Events, before: DayNumber) -> (BTreeMap<DayNumber, f64>, Trend) {
+    let regular = regular(series, events, before);
+    let mut left_out = incidents(&in_present_hours(in_usual_hours(series, events, before), events, before), events, before);
+    left_out.retain(|day, _| !regular.days.contains_key(day));
+    (left_out, Trend::fit(&regular, events, before))
+}
+
+/// The incidents before `before`, each with its usual contacts.
+fn incidents(series: &Series, events: &Events, before: DayNumber) -> BTreeMap<DayNumber, f64> {
+    let ordinary = series.days.range(..before).filter(|(day, _)| !events.contains_key(day));
+    let totals: BTreeMap<DayNumber, f64> = ordinary.filter_map(|(day, _)| Some((*day, series.total(*day)?))).collect();
+    let open: Vec<(DayNumber, Option<f64>)> = (totals.iter().filter(|(_, total)| **total > 0.0))
+        .map(|(day, total)| (*day, usual_if_incident(series, &totals, *day, *total)))
+        .collect();
+    let latest = open.iter().rev().take_while(|(_, usual)| usual.is_some()).count();
+    let earlier = &open[..open.len() - if latest >= NEW_LEVEL_DAYS { latest } else { 0 }];
+    earlier.iter().filter_map(|(day, usual)| Some((*day, (*usual)?))).collect()
+}
+
+fn usual_if_incident(series: &Series, totals: &BTreeMap<DayNumber, f64>, day: DayNumber, total: f64) -> Option<f64> {
+    let weeks = (-WEEKS..=WEEKS).filter(|weeks| *weeks != 0).map(|weeks| DayNumber(day.0 + 7 * weeks));
+    let around: Vec<DayNumber> = weeks.filter(|other| totals.contains_key(other)).collect();
+    // The upper quartile, so that neither growth nor a holiday among the others makes an incident.
+    let usual_of = |of: &dyn Fn(&DayNumber) -> f64| {
+        let mut values: Vec<f64> = around.iter().map(of).collect();
+        values.sort_by(f64::total_cmp);
+        quantile(&values, if values.len() > 3 { 0.75 } else { 0.5 })
+    };
+    let usual = (around.len() >= WEEKS_MIN).then(|| usual_of(&|other| totals[other])).filter(|usual| *usual > 0.0)?;
+    let is_chance = |came: f64, usual: f64| came - usual <= SURPRISE * came.sqrt();
+    if total > (1.0 + DAY_EXCESS) * usual && !is_chance(total, usual) {
+        return Some(usual);
+    }
+    let least = around.iter().map(|other| totals[other]).fold(f64::INFINITY, f64::min);
+    if total < QUIET_SHARE * least && !is_chance(least, total) {
+        return Some(usual);
+    }
+    let an_hour = (3_600 / series.step_s).max(1) as usize;
+    let in_hour =
+        |day: &DayNumber, from: usize| series.days[day].iter().skip(from).take(an_hour).filter(|y| y.is_finite()).sum::<f64>();
+    let hours = (0..series.intervals()).step_by(an_hour).filter(|_| total > (1.0 + HOURS_EXCESS / 2.0) * usual);
+    let hours = hours.map(|from| (in_hour(&day, from), usual_of(&|other| in_hour(other, from))));
+    // Contacts in hours that are usually closed are another matter.
+    let worst = hours.filter(|(came, usual)| *usual > 0.0 && *came > HOUR_FACTOR * usual && !is_chance(*came, *usual));
+    (worst.map(|(came, usual)| came - usual).sum::<f64>() > HOURS_EXCESS * usual).then_some(usual)
+}
