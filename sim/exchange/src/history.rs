@@ -9,7 +9,7 @@ pub use closed::fill_closed;
 
 use crate::intake::{Refusal, Sink};
 use crate::problem::{Complaint, Problem};
-use crate::row::{IntervalRow, Label, Measure};
+use crate::row::{IntervalRow, Label, Measure, WorkCells};
 use std::collections::BTreeMap;
 use tidegate_sim::calibrate::{At, DayNumber};
 use tidegate_sim::forecast::series::Series;
@@ -31,6 +31,8 @@ struct Queue {
     /// By the clock's seconds, then by those of universal time.
     offered: BTreeMap<(i64, i64), f64>,
     handled: Handled,
+    /// Those of the first row that has the most.
+    work: WorkCells,
 }
 
 impl Sink for History {
@@ -43,7 +45,11 @@ impl Sink for History {
         let key = (row.queue().to_owned(), row.label(Label::Channel).to_owned());
         // The days on which daylight saving time starts and ends are days like any other.
         let interval_s = if row.interval_s.abs_diff(DAY_S) <= 3_600 { DAY_S } else { row.interval_s };
-        let queue = self.queues.entry(key).or_insert(Queue { interval_s, offered: BTreeMap::new(), handled: Vec::new() });
+        let queue =
+            self.queues.entry(key).or_insert(Queue { interval_s, offered: BTreeMap::new(), handled: Vec::new(), work: Vec::new() });
+        if queue.work.len() < row.work.len() {
+            queue.work.clone_from(&row.work);
+        }
         let local_s = row.start.local_s();
         let divides = interval_s > 0 && DAY_S.is_multiple_of(interval_s);
         if queue.interval_s != interval_s || !divides || local_s.rem_euclid(i64::from(interval_s)) != 0 {
@@ -70,6 +76,10 @@ impl History {
     pub fn channels(&self) -> BTreeMap<String, String> {
         let named = self.queues.keys().filter(|(_, channel)| !channel.is_empty());
         named.map(|(name, channel)| (self.id(name, channel), channel.clone())).collect()
+    }
+
+    pub(crate) fn work(&self) -> BTreeMap<String, WorkCells> {
+        self.queues.iter().map(|((name, channel), queue)| (self.id(name, channel), queue.work.clone())).collect()
     }
 
     fn id(&self, queue: &str, channel: &str) -> String {

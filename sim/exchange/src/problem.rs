@@ -164,7 +164,7 @@ problems! {
     /// Not yes or no.
     Flag: "not_yes_or_no", "yes or no", "correct it", "“是”或“否”", "请更正";
     /// A column that a table must have.
-    Column: "missing_column", "a column with this name", "add the column, or rename its header", "此内容对应的列", "请补上该列，或修改表头";
+    Column: "missing_column", "a column with this name", "add the column, or say which one it is", "此内容对应的列", "请补上该列，或指明是哪一列";
     /// A column that a call log must have.
     Mapping: "unmapped_column", "a column with the date and time at which each contact was queued",
         "name it with --map time=COLUMN, or two columns with --map date=COLUMN,time=COLUMN",
@@ -209,6 +209,17 @@ problems! {
     /// An agent-state log without a state in which agents take contacts.
     NeverAvailable: "never_available", "a state in which agents take contacts, such as Available or Ready", "name those states with --available",
         "坐席可接待的状态，如“空闲”或“就绪”", "请用 --available 指明这些状态";
+    /// Values of a direction column that are not known.
+    Direction: "unknown_direction", "inbound, outbound or internal, because only inbound contacts are counted", "say what each value means",
+        "呼入、呼出或内部通话（只统计呼入）", "请指明每个取值的含义";
+    /// Values of an outcome column that are not known.
+    Outcome: "unknown_outcome", "served, abandoned, or left before asking for an agent", "say what each value means",
+        "已接通、已放弃或未请求人工即离开", "请指明每个取值的含义";
+    /// States that are not known, although calls follow them.
+    State: "unknown_state", "available or away; contacts follow these states", "say what each value means",
+        "可接待或离开；这些状态之后有会话", "请指明每个取值的含义";
+    /// Values of a roster's status column that are not known.
+    Status: "unknown_status", "working or off", "say what each value means", "上班或休息", "请指明每个取值的含义";
     /// A wide table past its limit.
     Wide: "too_wide", "at most two million cells in a table with a column per day or time", "split the file, or write one row per interval",
         "按天或时间分列的表格不超过两百万个单元格", "请拆分文件，或改为每个时段一行";

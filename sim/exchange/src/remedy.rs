@@ -4,7 +4,7 @@ use crate::dialect::headers;
 use crate::intake::{ReadError, Reading, Refusal, Sink};
 use crate::problem::{Fault, Problem};
 use crate::row::IntervalRow;
-use crate::table::{Options, Source, Table};
+use crate::table::{Options, Source, Table, values};
 use crate::{Kind, calls, intervals, kind, sheet};
 use jiff::civil::Time;
 
@@ -24,19 +24,31 @@ pub struct Remedies {
     /// Sets of further options, each a flag's name and its value, with which the first rows can be read. They are guesses at what
     /// the file means.
     pub ways: Vec<Vec<Setting>>,
+    /// Values in the fault's column that only the user can explain.
+    pub values: Vec<String>,
+    /// What each of them can mean.
+    pub meanings: &'static [&'static str],
 }
 
 /// Looks for options with which a file that was refused for `fault` can be read as intervals or as a call log.
 pub fn remedies(fault: &Fault, source: &mut Source, reading: &Reading, options: &Options) -> Remedies {
     if fault.problem == Problem::Channels {
         let ways = fault.found.split(", ").map(|name| vec![("where", format!("{}={name}", fault.field))]);
-        return Remedies { columns: Vec::new(), ways: ways.collect() };
+        return Remedies { ways: ways.collect(), ..Remedies::default() };
+    }
+    let meanings = values::meanings(fault.problem);
+    if !meanings.is_empty() {
+        return Remedies {
+            values: fault.found.split(values::SEPARATOR).map(str::to_owned).collect(),
+            meanings,
+            ..Remedies::default()
+        };
     }
     let mut search = Search { source, reading, options, tries: 0, ways: Vec::new() };
     search.from(Vec::new());
     let columns =
         search.table(options, |table| table.names().iter().map(|name| name.text.clone()).filter(|name| !name.is_empty()).collect());
-    Remedies { columns, ways: search.ways }
+    Remedies { columns, ways: search.ways, ..Remedies::default() }
 }
 
 struct Search<'a> {
@@ -91,7 +103,10 @@ impl Search<'_> {
 
     fn candidates(&mut self, fault: &Fault, options: &Options) -> Vec<Setting> {
         let each = |flag, values: &[&str]| values.iter().map(|value| (flag, (*value).to_owned())).collect();
+        let is_unmapped = matches!(fault.problem, Problem::Header | Problem::Mapping) && options.map.is_empty();
+        let as_log = if is_unmapped { self.table(options, call_log) } else { Vec::new() };
         match (fault.problem, fault.field.as_str()) {
+            _ if !as_log.is_empty() => as_log,
             (Problem::DateOrder, _) => each("dates", &["dmy", "mdy"]),
             (Problem::Decimal, _) => each("decimal", &["point", "comma"]),
             (Problem::Unit, _) => {
@@ -132,6 +147,34 @@ fn is_number(table: &Table<'_>, at: usize) -> bool {
 fn volumes(table: &Table<'_>) -> Vec<Setting> {
     let unknown = table.names().iter().enumerate().filter(|(at, name)| !headers::is_known(name) && is_number(table, *at));
     unknown.map(|(_, name)| ("map", format!("offered={}", name.text))).collect()
+}
+
+/// If the rows begin between whole minutes, as no interval does: mappings that read them as a call log. The longer of two durations
+/// is more likely the handle time.
+fn call_log(table: &Table<'_>) -> Vec<Setting> {
+    let is_clock = |at: usize, row: &crate::table::Row| {
+        row.time_ms(at).map_or_else(|_| row.stamp(at).is_ok_and(|own| own.clock().second() != 0), |ms| ms % 60_000 != 0)
+    };
+    let is_between_minutes = |(_, mapping): &Setting| {
+        let column = mapping.rsplit_once("time=").and_then(|(_, name)| table.names().iter().position(|own| own.text == name));
+        column.is_some_and(|at| table.mostly(at, |row| is_clock(at, row)))
+    };
+    let Some((_, start)) = starts(table).into_iter().find(is_between_minutes) else { return Vec::new() };
+    let unknown = table.names().iter().enumerate().filter(|(at, name)| !calls::is_known(name) && is_number(table, *at));
+    let lengths = unknown.filter_map(|(at, name)| {
+        let values: Vec<f64> = table.sample().filter_map(|row| row.number(at).ok().flatten()).collect();
+        let mean = values.iter().sum::<f64>() / values.len() as f64;
+        // Row numbers and identifiers only ever rise.
+        (!values.is_sorted() && mean < 7_200.0).then_some((mean, &name.text))
+    });
+    let mut lengths: Vec<(f64, &String)> = lengths.collect();
+    lengths.sort_by(|a, b| b.0.total_cmp(&a.0));
+    let roles = match lengths[..] {
+        [] => vec![String::new()],
+        [(_, only)] => vec![format!(",handle_s={only}"), format!(",wait_s={only}"), String::new()],
+        [(_, long), (_, short), ..] => vec![format!(",wait_s={short},handle_s={long}"), format!(",wait_s={long},handle_s={short}")],
+    };
+    roles.into_iter().map(|roles| ("map", format!("{start}{roles}"))).collect()
 }
 
 /// A mapping for each column of dates, with the first column of times if the dates have none.

@@ -19,6 +19,8 @@ const ACTIVITY: &[&str] = &["activity", "活动"];
 const START: &[&str] = &["start", "start time", "shift start", "from", "shift", "开始", "开始时间", "上班", "上班时间", "班次"];
 const END: &[&str] = &["end", "end time", "shift end", "finish", "until", "to", "结束", "结束时间", "下班", "下班时间"];
 const DATE: &[&str] = &["date", "day", "日期"];
+const STATUS: &[&str] = &["status", "状态"];
+const WORKING: &str = "working work scheduled planned confirmed published approved active present 上班 出勤 正常";
 /// What stands in place of a shift's start on a day off.
 const OFF: &str = "off dayoff rest leave holiday vacation pto sick absent cancelled 病假 缺勤 休 休息 休假 请假";
 
@@ -69,12 +71,13 @@ pub fn as_csv(source: &mut Source, options: &Options, offset_s: i32, bytes_max: 
 /// # Errors
 /// [`ReadError`]: the first row that cannot be read.
 pub fn read(source: &mut Source, options: &Options, defaults: &Defaults, bytes_max: usize) -> Result<Plain, ReadError> {
-    let is_listed = any_of(&[AGENT, GROUP, ACTIVITY, START, END, DATE]);
+    let is_listed = any_of(&[AGENT, GROUP, ACTIVITY, START, END, DATE, STATUS]);
     let mut table = source.find(options, &[], &|name| is_listed(name) || breaks::is_known(name))?;
     let agent = table.require(AGENT)?;
     let group = if defaults.group.is_some() { table.column(GROUP)? } else { Some(table.require(GROUP)?) };
     let (times, activity) = (Times::find(&mut table, defaults)?, table.column(ACTIVITY)?);
-    if let Some(status) = table.column(&["status", "状态"])? {
+    if let Some(status) = table.column(STATUS)? {
+        table.close(status, Problem::Status, |text| listed(WORKING, &key(text)));
         table.leave_out(status, note!("off or absent", "休息或缺勤"), |text| listed(OFF, &key(text)));
     }
     let breaks = breaks::find(&mut table)?;

@@ -102,6 +102,9 @@ impl Label {
     }
 }
 
+/// Cells that describe a queue's work, each with its column's name.
+pub(crate) type WorkCells = Vec<(&'static str, String)>;
+
 /// One interval of one queue.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct IntervalRow {
@@ -113,6 +116,8 @@ pub struct IntervalRow {
     amounts: [Option<Amount>; Measure::ALL.len()],
     pub(crate) shrinkage: Option<Amount>,
     pub(crate) variation: [Option<Amount>; 2],
+    /// The filled cells that describe the queue's work, by their columns.
+    pub(crate) work: WorkCells,
 }
 
 impl IntervalRow {
@@ -202,6 +207,7 @@ impl IntervalRow {
     pub(crate) fn clear(&mut self) {
         self.labels.iter_mut().for_each(String::clear);
         self.amounts = Default::default();
+        self.work.clear();
         (self.shrinkage, self.variation) = (None, [None; 2]);
     }
 }

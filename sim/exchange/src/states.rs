@@ -17,9 +17,11 @@ const END: [&str; 1] = ["end endtime endedat stateend statusend until 结束时�
 const DURATION: [&str; 1] = ["duration stateduration agentstatetime timeinstate 时长 持续时长"];
 
 /// States in which an agent takes contacts, or is busy with one.
-const AT_WORK: &str = "available avail ready idle online onqueue waiting routable unpause unpaused ringing alerting talking talk oncall \
-    incall oncontact acd interacting communicating connected hold onhold acw wrap wrapup aftercallwork aftercontactwork \
-    空闲 示闲 就绪 在线 振铃 通话 通话中 接待中 保持 话后 话后处理 后处理 整理";
+const AT_WORK: &str = "available avail ready idle online onqueue waiting routable unpause unpaused hold onhold acw wrap wrapup \
+    aftercallwork aftercontactwork 空闲 示闲 就绪 在线 保持 话后 话后处理 后处理 整理";
+/// Those with which a contact begins.
+const ON_CONTACT: &str =
+    "ringing alerting talking talk oncall incall oncontact acd interacting communicating connected 振铃 通话 通话中 接待中";
 /// States in which an agent plainly does not.
 const AWAY: &str = "offline logout loggedout logoff signout signedout break lunch meal away notready unavailable pause paused aux \
     meeting training offqueue 离线 签出 小休 休息 午餐 用餐 示忙 置忙 会议 培训";
@@ -63,13 +65,26 @@ pub fn read(
         let text = |column| row.text(column)?.ok_or_else(|| row.fault(column, Problem::Missing));
         let (name, word) = (text(agent)?, key(text(state)?));
         let from = at(when.read(&row).map_err(|(column, problem)| row.fault(column, problem))?.0);
-        let is_available = named.contains(&word) || listed(AT_WORK, &word);
-        if !is_available && !listed(AWAY, &word) && unknown.len() < 100 {
-            unknown.insert(crate::problem::shown(text(state)?));
-        }
+        let is_on_contact = listed(ON_CONTACT, &word);
+        let is_available = is_on_contact || named.contains(&word) || listed(AT_WORK, &word);
+        let is_unknown = !is_available && !listed(AWAY, &word) && unknown.len() < 100;
+        let unknown_state = is_unknown.then(|| crate::problem::shown(row.found(state)));
+        unknown.extend(unknown_state.clone());
         let id = sink.names().agent(crate::calls::without_point_zero(name)).map_err(|_| row.fault(agent, Problem::People))?;
-        by_agent.entry(id).or_default().push((from, end_of(&row, from)?, is_available));
+        by_agent.entry(id).or_default().push((from, end_of(&row, from)?, (unknown_state, is_on_contact), is_available));
         rows += 1;
+    }
+    // Nobody gets a contact while away, so a state that contacts mostly follow is hardly one of absence.
+    let mut followed: BTreeMap<String, i64> = BTreeMap::new();
+    for states in by_agent.values_mut() {
+        states.sort_by_key(|(from, ..)| *from);
+        for pair in states.windows(2) {
+            pair[0].2.0.iter().for_each(|name| *followed.entry(name.clone()).or_default() += if pair[1].2.1 { 1 } else { -1 });
+        }
+    }
+    let doubtful: BTreeSet<String> = followed.into_iter().filter(|(_, votes)| *votes > 0).map(|(name, _)| name).collect();
+    if options.asks && !doubtful.is_empty() {
+        return Err(table.unknown_values(state, Problem::State, &doubtful).into());
     }
     let unknown = notes::some(unknown.iter().cloned(), unknown.len());
     if !by_agent.values().flatten().any(|(.., is_available)| *is_available) {
@@ -81,9 +96,8 @@ pub fn read(
             "坐席在这些状态下不接待（见 --available）：{unknown}"
         ));
     }
-    for (agent, mut states) in by_agent {
-        states.sort_by_key(|(from, ..)| *from);
-        for (at, (from, until, _)) in states.iter().enumerate().filter(|(_, (.., is_available))| *is_available) {
+    for (agent, states) in by_agent {
+        for (at, (from, until, ..)) in states.iter().enumerate().filter(|(_, (.., is_available))| *is_available) {
             let next = states.get(at + 1).map(|(from, ..)| *from);
             sink.available(agent, Service { from: *from, until: until.or(next).unwrap_or(*from) });
         }

@@ -1,7 +1,8 @@
 //! What the reports of well-known platforms do not say themselves, and the rows of any export that are no demand on the queues.
 
+use crate::problem::Problem;
 use crate::table::names::{key, listed};
-use crate::table::{Table, Unit, cell, note};
+use crate::table::{Name, Table, Unit, cell, note};
 
 /// A platform's conventions. Its headers are among the common ones.
 #[derive(Clone, Copy, Debug)]
@@ -22,8 +23,11 @@ const VENDORS: [Vendor; 2] = [
     Vendor { name: "Amazon Connect", signs: &["startinterval endinterval", "initiationtimestamp"], unit: Unit::SECONDS },
 ];
 
-const DIRECTION: &str = "direction calldirection initiationmethod calltype type 方向 呼叫方向 通话方向 呼叫类型 通话类型";
-const INBOUND: &str = "inbound incoming in inboundoutbound transfer queuetransfer 呼入 来电";
+const DIRECTION: &str = "direction calldirection initiationmethod 方向 呼叫方向 通话方向";
+/// These may hold topics instead.
+const TYPE: &str = "calltype type 呼叫类型 通话类型";
+const INBOUND: &str = "inbound incoming in inboundoutbound transfer queuetransfer callback queuecallback api disconnect \
+                       webrtcapi 呼入 来电";
 const NOT_INBOUND: &str = "outbound outgoing out internal externaloutbound monitor agentreply manual preview autodial \
                            3rdpartytransfer 3rdpartyconference 呼出 外呼 去电 内部 内线 内部通话";
 
@@ -37,19 +41,26 @@ impl Vendor {
     }
 }
 
+/// Whether a column can be mapped under this name.
+pub(crate) fn is_known(name: &Name) -> bool {
+    name.key == "direction"
+}
+
 fn column(table: &Table<'_>, key: &str) -> Option<usize> {
     table.names().iter().position(|name| name.key == key)
 }
 
 /// Leaves out outbound and internal contacts, those that bypassed the queues, and intervals that were not over at the export.
 pub(crate) fn leave_out_other_rows(table: &mut Table<'_>) {
+    let is_word = |text: &str| [INBOUND, NOT_INBOUND].iter().any(|words| listed(words, &key(text)));
     let is_direction = |at: &usize| {
         let name = &table.names()[*at];
-        let is_word = |text: &str| [INBOUND, NOT_INBOUND].iter().any(|words| listed(words, &key(text)));
-        name.is_in(DIRECTION) && table.mostly(*at, |row| is_word(row.found(*at)))
+        let names_bound = || table.sample().any(|row| is_word(row.found(*at)) && key(row.found(*at)).ends_with("bound"));
+        name.is_in(DIRECTION) || name.is_in(TYPE) && (table.mostly(*at, |row| is_word(row.found(*at))) || names_bound())
     };
     if let Some(at) = (0..table.names().len()).find(is_direction) {
         table.assign(at, "direction");
+        table.close(at, Problem::Direction, is_word);
         table.leave_out(at, note!("outbound or internal", "呼出或内部通话"), |text| listed(NOT_INBOUND, &key(text)));
     }
     let not_queued = || note!("never in a queue", "未进入队列");

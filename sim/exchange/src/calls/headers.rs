@@ -1,11 +1,11 @@
 //! Which column of a call log is what, by our own names and common English and Chinese headers.
 
 use crate::Channel;
-use crate::problem::{Fault, Problem};
+use crate::problem::{Fault, Problem, shown};
 use crate::table::cell::flag;
 use crate::table::names::{key, listed};
 use crate::table::when::When;
-use crate::table::{Name, Table, handle_parts, note};
+use crate::table::{Name, Row, Table, handle_parts, note};
 use crate::vendor::{self, Vendor};
 use jiff::civil::Time;
 use tidegate_sim::calibrate::read::Mapping;
@@ -46,6 +46,8 @@ const TALK: [&str; 3] = [
     "talk talktime talkduration totaltalk avgtalkduration billsec agentinteractionduration 通话 通话时长 通话时间",
     "duration callduration calllength 时长",
 ];
+/// A duration that includes the wait. Only the user can say so.
+const TOTAL: [&str; 1] = ["totals"];
 const HOLD: [&str; 2] = ["holds", handle_parts::HOLD];
 const WRAP: [&str; 2] = ["wraps", handle_parts::WRAP];
 const AGENT: [&str; 2] =
@@ -74,7 +76,8 @@ const OUTCOMES: [(&str, &str); 3] = [
 
 /// Whether a column of this name can mean something in a call log.
 pub(crate) fn is_known(name: &Name) -> bool {
-    let roles: [&[&str]; 15] = [
+    let roles: [&[&str]; 16] = [
+        &TOTAL,
         &TIME,
         &CLASS,
         &OUTCOME,
@@ -91,7 +94,7 @@ pub(crate) fn is_known(name: &Name) -> bool {
         &CUSTOMER,
         &PRIORITY,
     ];
-    roles.iter().copied().flatten().chain(&[super::asterisk::HEADERS]).any(|tier| name.is_in(tier))
+    roles.iter().copied().flatten().chain(&[super::asterisk::HEADERS]).any(|tier| name.is_in(tier)) || vendor::is_known(name)
 }
 
 /// `served`, `abandoned` or `left`, for a usual word's key.
@@ -111,6 +114,8 @@ pub(super) struct Columns {
     pub answered: Option<usize>,
     /// The whole handle time, or talk, hold and wrap-up.
     pub handle: [Option<usize>; 3],
+    /// The time from the start to the end, with the wait.
+    pub total: Option<usize>,
     pub ended: Option<usize>,
     /// The end of after-call work, in a log that gives times and no handle time.
     pub wrap_ended: Option<usize>,
@@ -159,13 +164,14 @@ impl Columns {
         let answered = pick(table, "answered", &ANSWERED, false, is_time)?;
         let ended = pick(table, "ended", &ENDED, false, is_time)?;
         let wait = pick(table, "wait_s", &WAIT, true, is_length)?;
+        let total = table.pick("total_s", &TOTAL, true, &|table, at| table.names()[at].mapped)?;
         let whole = pick(table, "handle_s", &HANDLE, true, is_length)?;
         let mut handle = [whole, None, None];
         if handle[0].is_none() {
             // “Duration” may include the wait, so the times of answer and end come first.
-            let tiers = if answered.and(ended).is_some() { &TALK[..2] } else { &TALK[..] };
+            let tiers = if answered.and(ended).or(total).is_some() { &TALK[..2] } else { &TALK[..] };
             handle[0] = pick(table, "talk_s", tiers, true, is_length)?;
-            if handle[0].is_some() {
+            if handle[0].or(total).is_some() {
                 handle[1] = pick(table, "hold_s", &HOLD, true, is_length)?;
                 handle[2] = pick(table, "wrap_s", &WRAP, true, is_length)?;
             }
@@ -176,7 +182,7 @@ impl Columns {
             table.name_unused_wrap_up();
         }
         let vendor = Vendor::recognise(table);
-        table.set_unit(handle.into_iter().chain([wait]).flatten(), vendor.map(|vendor| vendor.unit));
+        table.set_unit(handle.into_iter().chain([wait, total]).flatten(), vendor.map(|vendor| vendor.unit));
         let when = When::find(table, "time", &TIME, None)?.ok_or_else(|| table.header_fault("time", Problem::Mapping))?;
         let starts = || table.sample().filter_map(|row| when.read(row).ok());
         let all_midnight = starts().nth(1).is_some() && starts().all(|(start, _)| start.clock().time() == Time::midnight());
@@ -184,7 +190,10 @@ impl Columns {
             return Err(table.header_fault(if all_midnight { "time" } else { "date" }, Problem::Mapping));
         }
         let names_channels = |table: &Table<'_>, at: usize| table.sample().any(|row| Channel::of(row.found(at)).is_some());
-        let channel = table.pick("channel", &[CHANNEL], false, &names_channels)?;
+        // The column of channels may be mapped as the queue too.
+        let mapped_class = table.names().iter().position(|name| name.mapped && name.key == "class");
+        let as_class = mapped_class.filter(|at| Name::new(&table.names()[*at].text).is_in(CHANNEL) && names_channels(table, *at));
+        let channel = table.pick("channel", &[CHANNEL], false, &names_channels)?.or(as_class);
         let columns = Self {
             when,
             outcome,
@@ -192,6 +201,7 @@ impl Columns {
             wait,
             answered,
             handle,
+            total: total.filter(|_| handle[0].is_none()),
             ended,
             wrap_ended,
             class: pick(table, "class", &CLASS, false, is_name)?,
@@ -205,6 +215,17 @@ impl Columns {
             has_id: table.names().iter().any(|name| name.is_in(ID)),
         };
         columns.class.into_iter().chain(columns.agent).for_each(|at| table.compare_spellings(at));
+        if let Some(at) = handle[0].filter(|at| columns.has_waits() && table.names()[*at].is_in(TALK[2])) {
+            // A call that is shorter than its wait settles it.
+            let is_shorter = |row: &Row| matches!((row.seconds(Some(at)), row.seconds(wait)), (Ok(Some(own)), Ok(Some(wait))) if own > 0.0 && own < wait);
+            if !table.sample().any(is_shorter) {
+                let name = shown(&table.names()[at].text);
+                table.assume(note!(
+                    "“{name}” is the time with the agent; if it includes the wait, give --map 'total_s={name}'",
+                    "“{name}”是与坐席通话的时长；若它包含等待时间，请给出 --map 'total_s={name}'"
+                ));
+            }
+        }
         if !columns.shows_outcome() {
             table.assume(note!(
                 "no column for the outcome (see --map): every contact counts as answered",
@@ -227,7 +248,7 @@ impl Columns {
 
     /// Whether answered and abandoned contacts can be told apart.
     pub fn shows_outcome(&self) -> bool {
-        self.outcome.or(self.answered).or(self.handle[0]).is_some()
+        self.outcome.or(self.answered).or(self.handle[0]).or(self.total).is_some()
     }
 
     /// Whether the start's header names the creation of a ticket or contact.

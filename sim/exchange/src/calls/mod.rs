@@ -28,7 +28,9 @@ use tidegate_sim::calibrate::read::{
 /// The fields that are handed to [`ContactRows`].
 const ROLES: [&str; 10] = ["time", "class", "outcome", "wait_s", "answered", "handle_s", "ended", "agent", "customer", "priority"];
 /// What else `--map` can name.
-const MAPPED: [&str; 4] = ["date", "talk_s", "hold_s", "wrap_s"];
+const MAPPED: [&str; 6] = ["date", "talk_s", "hold_s", "wrap_s", "total_s", "direction"];
+
+const OUTCOMES: [&str; 3] = ["served", "abandoned", "left"];
 
 /// Names that many agents, or none, may stand behind.
 const NO_AGENT: &str = "unknown unassigned none system anonymous 未知 未分配 系统";
@@ -113,6 +115,17 @@ pub fn read(
         if columns.agent.is_some() {
             table.assume(note!("agents handle one contact at a time", "坐席每次只接待一个会话"));
         }
+    } else if options.calls_unless_told && columns.usual_channel != Some(Channel::Chat) && !options.chat {
+        sink.one_at_a_time();
+    }
+    if let Some(at) = columns.outcome.filter(|_| !options.skips_bad) {
+        let mapped: Vec<String> = OUTCOMES.iter().filter_map(|kind| mapping.words(kind)).flatten().cloned().collect();
+        let takes_flags = columns.yes_is_served.is_some();
+        table.close(at, Problem::Outcome, move |text| {
+            headers::outcome_of(&key(text)).is_some()
+                || mapped.contains(&text.to_lowercase())
+                || takes_flags && flag(text).is_some()
+        });
     }
     let names = ROLES.map(|role| columns.of_role(role).map_or(role, |at| &table.names()[at].text).to_owned());
     let named: Vec<(&str, &str)> = ROLES.into_iter().zip(names.iter().map(String::as_str)).collect();
@@ -120,6 +133,7 @@ pub fn read(
     let mut reader = Reader { columns, mapping, placeholders: 0 };
     let (mut instant, mut repeated, mut follows_repeat) = (0, 0, false);
     let mut channels: BTreeMap<Channel, (String, u64)> = BTreeMap::new();
+    let mut by_queue: BTreeMap<(String, Channel), u64> = BTreeMap::new();
     while !contacts.is_full() {
         let Some(row) = table.next_row()? else { break };
         match reader.contact(&row) {
@@ -131,6 +145,8 @@ pub fn read(
                 }
                 if let Some((kind, name)) = columns.channel.and_then(|at| Some((Channel::of(row.found(at))?, row.found(at)))) {
                     channels.entry(kind).or_insert_with(|| (name.to_owned(), 0)).1 += 1;
+                    let queue = if contact.class.is_empty() { crate::intervals::ALL } else { &contact.class };
+                    *by_queue.entry((queue.to_owned(), kind)).or_default() += 1;
                 }
                 contacts.row(&contact.fields(), row.line(), sink)?;
             }
@@ -152,7 +168,28 @@ pub fn read(
         table
             .note(note!("cells such as “-” or “n/a” that were read as empty: {count}", "按空值读取的“-”“n/a”等单元格：{count} 个"));
     }
-    Ok((contacts.finish()?, table.understood()))
+    let channels = usual_channels(&by_queue, &mut table);
+    Ok((contacts.finish()?, Understood { channels, ..table.understood() }))
+}
+
+/// The channel of each queue whose contacts are nearly all of one kind.
+fn usual_channels(counts: &BTreeMap<(String, Channel), u64>, table: &mut Table<'_>) -> Vec<(String, Channel)> {
+    let counts: Vec<_> = counts.iter().collect();
+    let mut usual = Vec::new();
+    for own in counts.chunk_by(|(a, _), (b, _)| a.0 == b.0) {
+        let all: u64 = own.iter().map(|(_, contacts)| **contacts).sum();
+        match own.iter().find(|(_, contacts)| 10 * **contacts >= 9 * all) {
+            Some((queue, _)) => usual.push((*queue).clone()),
+            None => {
+                let queue = crate::problem::shown(&own[0].0.0);
+                table.assume(note!(
+                    "“{queue}” has several channels, which are all handled like calls; to plan them apart, use the channel column as the queue (--map class=COLUMN)",
+                    "“{queue}”含多种渠道，均按电话的方式处理；如需分开规划，请把渠道列用作技能组（--map class=COLUMN）"
+                ));
+            }
+        }
+    }
+    usual
 }
 
 /// The columns that a mapping names, as in [`Options::map`].
@@ -214,6 +251,13 @@ fn spelled(written: Written) -> String {
     }
 }
 
+fn later(written: Written, by_s: i64) -> Written {
+    match written {
+        Written::Exact(moment) => Written::Exact(moment.later(by_s)),
+        Written::Local(local) => Written::Local(local.saturating_add(SignedDuration::from_secs(by_s))),
+    }
+}
+
 /// A cell's timestamp. ISO and Unix times stay as they are, because [`Written`] drops fractions of a second.
 fn respelled(text: &str, written: Written) -> String {
     let is_iso = text.get(4..5) == Some("-") && text.contains('.') && text.parse::<jiff::Timestamp>().is_ok();
@@ -249,6 +293,14 @@ impl Reader<'_> {
             customer: self.name(row, columns.customer).unwrap_or_default(),
             priority: self.name(row, columns.priority).unwrap_or_default(),
         };
+        if let Some(total_s) = row.seconds(self.filled(row, columns.total))? {
+            let has_talked = !contact.answered.is_empty() || contact.wait_s.parse::<f64>().is_ok_and(|wait_s| wait_s < total_s);
+            let wrap_s = row.seconds(self.filled(row, columns.handle[2]))?.filter(|_| has_talked);
+            contact.ended = spelled(later(start, (total_s + wrap_s.unwrap_or(0.0)).round() as i64));
+            if contact.outcome.is_empty() && has_talked {
+                contact.outcome = self.word("served");
+            }
+        }
         let wrap_ended = self.timestamp(row, columns.wrap_ended, start)?;
         if !wrap_ended.is_empty() && !contact.answered.is_empty() {
             contact.ended = wrap_ended;
@@ -327,8 +379,7 @@ impl Reader<'_> {
     /// The outcome in a word that [`ContactRows`] knows, or as it stands.
     fn outcome(&mut self, row: &Row) -> Result<String, Fault> {
         let Some(text) = row.text(self.filled(row, self.columns.outcome))? else { return Ok(String::new()) };
-        let is_mapped =
-            ["served", "abandoned", "left"].iter().any(|kind| self.mapping.words(kind).is_some() && self.is(kind, text));
+        let is_mapped = OUTCOMES.iter().any(|kind| self.mapping.words(kind).is_some() && self.is(kind, text));
         let by_flag =
             || self.columns.yes_is_served.zip(flag(text)).map(|(served, yes)| if served == yes { "served" } else { "abandoned" });
         let kind = by_flag().or_else(|| headers::outcome_of(&key(text)));

@@ -22,6 +22,10 @@ const START: [&str; 3] = [
 const SHRINKAGE: [&str; 1] = ["shrinkage shrinkagepct pctshrinkage shrinkagepercent 损耗 损耗率 损耗率pct"];
 const VARIATION: [&str; 2] = ["day_cv", "interval_cv"];
 
+/// What a forecast says of a queue's work. All but the last hold numbers.
+pub(crate) const WORK: [&str; 7] =
+    ["can_wait", "chats_at_once", "target_share", "target_within_s", "patience_s", "backlog_contacts", "agent_model"];
+
 /// Common headers: the role, its name in messages, the unmistakable headers, and the vaguer ones. “Talk time” and “Handle time” are
 /// missing on purpose: they may be totals or averages.
 const COMMON: &[(Role, &str, &str, &str)] = &[
@@ -148,6 +152,8 @@ pub(crate) struct Columns {
     pub shrinkage: Option<usize>,
     /// The columns of [`VARIATION`].
     pub variation: [Option<usize>; 2],
+    /// Those of [`WORK`] and [`VARIATION`] that the table has.
+    pub work: Vec<(&'static str, usize)>,
     pub vendor: Option<Vendor>,
     /// Neither the volume nor the AHT rests on the handled and abandoned contacts, so an unreadable number of them is left empty.
     pub are_outcomes_optional: bool,
@@ -228,6 +234,13 @@ impl Columns {
         for (column, name) in variation.iter_mut().zip(VARIATION).filter(|_| options.variation) {
             *column = table.column(&[name])?;
         }
+        let mut work = Vec::new();
+        for name in WORK.into_iter().chain(VARIATION).filter(|_| options.only_workload) {
+            // Only our own spelling counts, because a report's “Patience” or “Backlog” is a measurement.
+            let at = table.names().iter().position(|own| own.text == name);
+            at.into_iter().for_each(|at| table.assign(at, name));
+            work.extend(at.map(|at| (name, at)));
+        }
         let vendor = if dialect == Dialect::Generic { Vendor::recognise(table) } else { None };
         let durations = roles.iter().filter(|(_, column)| column.role.is_duration() && !column.role.is_length());
         table.set_unit(durations.map(|(at, _)| *at), vendor.map(|vendor| vendor.unit));
@@ -235,7 +248,7 @@ impl Columns {
         let are_outcomes_optional =
             options.only_workload && has(|role| role == Role::Measure(Measure::Offered)) && !has(Role::is_total_time);
         if dialect != Dialect::Generic {
-            return Ok(Self { roles, when: None, shrinkage, variation, vendor, are_outcomes_optional });
+            return Ok(Self { roles, when: None, shrinkage, variation, work, vendor, are_outcomes_optional });
         }
         let when = When::find(table, "interval_start", &START, interval_s)?;
         let when = when.ok_or_else(|| table.header_fault("interval_start", Problem::Header))?;
@@ -244,7 +257,7 @@ impl Columns {
             return Err(table.header_fault("offered", Problem::Header));
         }
         vendor::leave_out_other_rows(table);
-        let columns = Self { roles, when: Some(when), shrinkage, variation, vendor, are_outcomes_optional };
+        let columns = Self { roles, when: Some(when), shrinkage, variation, work, vendor, are_outcomes_optional };
         columns.check_handle_times(table)?;
         Ok(columns)
     }

@@ -225,6 +225,10 @@ impl Parser {
             let amount = number.and_then(|number| number.map(Amount::from_f64).transpose().map_err(problem_of));
             *cv = amount.map_err(|problem| Complaint::new(problem, "", cells.found(at)).at(at))?;
         }
+        for &(name, at) in self.columns.work.iter().filter(|(_, at)| !cells.found(*at).is_empty()) {
+            let number = cells.number(at).ok().flatten().map(|number| number.to_string());
+            row.work.push((name, number.unwrap_or_else(|| cells.found(at).to_owned())));
+        }
         if self.is_for_planner {
             row.infer_handled();
         }

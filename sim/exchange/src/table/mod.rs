@@ -17,6 +17,7 @@ mod row;
 mod source;
 mod split;
 mod unit;
+pub(crate) mod values;
 pub(crate) mod when;
 mod wide;
 
@@ -31,6 +32,7 @@ pub(crate) use row::{Cell, Line};
 pub use source::Source;
 pub(crate) use unit::DAY_FRACTION_MAX;
 pub use unit::{PLAUSIBLE_HANDLE_S, Unit};
+pub use values::Value;
 
 use crate::intake::ReadError;
 use crate::problem::{Fault, Place, Problem, shown};
@@ -83,6 +85,10 @@ pub struct Table<'a> {
     /// By column of names: the spellings seen, and the first one of each key.
     spellings: BTreeMap<usize, (BTreeSet<String>, BTreeMap<String, String>)>,
     exclusions: Vec<Exclusion>,
+    /// Each with its column.
+    values: Vec<(usize, Value)>,
+    closed: Vec<values::Closed>,
+    asks: bool,
     /// The user's unit of durations.
     unit: Option<Unit>,
     understood: Understood,
@@ -152,6 +158,9 @@ impl<'a> Table<'a> {
             examples: Vec::new(),
             spellings: BTreeMap::new(),
             exclusions: Vec::new(),
+            values: Vec::new(),
+            closed: Vec::new(),
+            asks: options.asks,
             unit: options.unit,
             understood: Understood { file, format, ..Understood::default() },
         };
@@ -162,6 +171,7 @@ impl<'a> Table<'a> {
             None => {}
         }
         table.map(options, known)?;
+        table.explain(&options.values)?;
         table.filter(&options.filters)?;
         table.settle(known)?;
         table.keep_examples();
@@ -252,6 +262,7 @@ impl<'a> Table<'a> {
                 continue;
             }
             self.last = line.number;
+            self.translate(&mut line);
             let text = |column: usize| line.cells.get(column).map_or("", |cell| cell.text.as_str());
             if let Some(exclusion) = self.exclusions.iter_mut().find(|exclusion| (exclusion.applies)(text(exclusion.column))) {
                 exclusion.rows += 1;
@@ -272,7 +283,10 @@ impl<'a> Table<'a> {
     /// # Errors
     /// [`ReadError`]: the rest of the file is unreadable.
     pub fn next_row(&mut self) -> Result<Option<Row>, ReadError> {
-        let Some(row) = self.ahead.pop_front().map_or_else(|| self.pull(), |row| Ok(Some(row)))? else { return Ok(None) };
+        let Some(row) = self.ahead.pop_front().map_or_else(|| self.pull(), |row| Ok(Some(row)))? else {
+            return Ok(self.check_values().map(|()| None)?);
+        };
+        self.see_values(&row);
         for (column, (seen, by_key)) in &mut self.spellings {
             let text = row.found(*column);
             if seen.len() >= SPELLINGS_MAX || seen.contains(text) {

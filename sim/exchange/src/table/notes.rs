@@ -31,6 +31,8 @@ pub struct Understood {
     pub(crate) assumed: Vec<Note>,
     pub(crate) left_out: Vec<(Note, u64)>,
     pub(crate) columns: Vec<super::column::Column>,
+    /// The queues of a call log that have one kind of channel.
+    pub(crate) channels: Vec<(String, crate::Channel)>,
 }
 
 impl Understood {

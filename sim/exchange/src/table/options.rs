@@ -2,7 +2,7 @@
 
 use super::layout::Known;
 use super::names::{Name, key};
-use super::{Filter, Unit};
+use super::{Filter, Unit, Value};
 use std::str::FromStr;
 use thiserror::Error;
 
@@ -40,6 +40,14 @@ pub struct Options {
     pub chat: bool,
     /// The caller treats all contacts of a call log alike, so a log of several kinds of channel is refused.
     pub one_channel: bool,
+    /// Agents in a call log have one contact at a time, even if contacts overlap, unless `chat` or a channel column says otherwise.
+    pub calls_unless_told: bool,
+    /// What some cell values stand for.
+    pub values: Vec<Value>,
+    /// An unknown value in a column that decides what is counted is an error, instead of being counted or rejected with its row.
+    pub asks: bool,
+    /// Rows with an unknown outcome are rejected one by one even so, because the caller skips invalid rows.
+    pub skips_bad: bool,
     pub(crate) seen: crate::calls::Seen,
 }
 
