@@ -7,7 +7,7 @@
 use crate::goal::{Goal, Seen};
 use crate::trial::{Halt, Trial};
 use tidegate_sim::internal::campaigns::CampaignRuns;
-use tidegate_sim::internal::can_serve;
+use tidegate_sim::internal::{can_serve, pauses};
 use tidegate_sim::run::Part;
 use tidegate_sim::scenario::{Demand, Scenario};
 
@@ -16,7 +16,7 @@ use tidegate_sim::scenario::{Demand, Scenario};
 pub(crate) struct Coming {
     /// Contacts that ask for an agent, by demand and interval of the plan.
     pub offered: Vec<Vec<f64>>,
-    /// Seconds of an agent a contact, by demand, its share of a seat that holds several.
+    /// Seconds of an agent a contact, by demand, its share of a seat that holds several. It includes the pause after it.
     pub handle_s: Vec<f64>,
     /// Mean patience in seconds; none for a demand that never hangs up.
     pub patience_s: Vec<Option<f64>>,
@@ -78,7 +78,10 @@ impl Coming {
             let seen = part.rows().iter().map(|row| &row.demands[d]);
             let (ms, served) = seen.fold((0, 0), |(ms, n), seen| (ms + seen.handled_ms, n + seen.counts.served));
             let at_once = home[d].iter().flatten().next().map_or(1.0, |group| at_once(scenario, *group, &scenario.demand[d]));
-            if served == 0 { 0.0 } else { ms as f64 / served as f64 / 1_000.0 / at_once }
+            let queue = scenario.demand[d].queue_name();
+            let pauses = pauses(trial.planner.scenario).filter(|pauses| pauses.follow(queue));
+            let pause_s = pauses.map_or(0.0, |pauses| pauses.mean_s(1) * (1.0 - pauses.unqueued.get(queue).unwrap_or(&0.0)));
+            if served == 0 { 0.0 } else { ms as f64 / served as f64 / 1_000.0 / at_once + pause_s }
         });
         let mut coming = Self {
             offered,

@@ -1,11 +1,14 @@
 //! What the binary and the workforce pages need. It is no part of the stable API.
 
+pub use crate::agents::{AgentModel, FITTED_DAYS, FittedLog, KEPT_DAYS, logged_queues};
 pub use crate::by_agent::{
     Assignment, Broken, OffQueue, PATTERN_COLUMNS, Pattern, ROSTERING_ROUNDS_MAX, Requirement, Rostered, Rostering, Turn,
     Violation, counted_hours, evaluate, evaluate_by_demand, evaluated_scenario, evaluation_replications, read_people, read_shifts,
     roster_of, rostering_flags, solve_by_agent, violations, write_people, write_shifts,
 };
+pub use crate::staff::described::{Pooled, staff_described, staff_log};
 pub use crate::whole_outcome::WholeOutcome;
+pub use crate::work::{DEADLINE_MIN_S, Work};
 
 use crate::compare::{CompareError, Comparison, Contender, Question};
 use crate::day::{Day, DayError};

@@ -10,6 +10,7 @@
 //! - `shifts`: the cheapest shifts that cover a requirement; `roster`: people with their shifts, played by the floor and repaired;
 //!   `exchange`: files for other rostering tools;
 //! - `by_agent`: each agent's own week, under rules such as the same start time;
+//! - `agents`: how agents pause, fitted to a log; `work`: what a queue's contacts are like;
 //! - `apart`: what a requirement is made of;
 //! - `merit`: what policies are judged by; `compare`, `tune`: policies before the same customers; `day`: a recorded day under other policies.
 //!
@@ -35,7 +36,9 @@ mod plan;
 mod planned;
 mod planner;
 
+mod agents;
 mod by_agent;
+mod work;
 
 mod compat;
 #[doc(hidden)]

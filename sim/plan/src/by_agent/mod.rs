@@ -2,12 +2,14 @@
 //!
 //! - `terms`: the rules and the shifts as callers state them; `people`: the people table; `period`, `clock`: dates and wall time;
 //! - `check`: the rules that given shifts break; `evaluate`: a quick simulation of given shifts;
-//! - `need`: the requirement, which simulation corrects; `solve`: the rounds; `result`: the solution;
+//! - `need`: the requirement, which simulation corrects; `deadline`: that of work which can wait;
+//! - `solve`: the rounds; `result`: the solution;
 //! - `model` turns all that into a `problem` of numbers, which `search`, `week`, `coverage` and `share` solve.
 
 mod check;
 mod clock;
 mod coverage;
+mod deadline;
 mod evaluate;
 mod model;
 mod need;

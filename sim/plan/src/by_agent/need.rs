@@ -4,8 +4,10 @@
 //! Each has a margin by interval, in square roots of its need, which moves until the simulated targets just hold.
 
 use super::coverage::Row;
+use super::deadline::Deadline;
 use super::model::Model;
 use super::period::Period;
+use super::problem::Problem;
 use crate::coming::Coming;
 use crate::goal::Goal;
 use crate::levers::serves;
@@ -15,6 +17,7 @@ use crate::thumb::{aims, need};
 use crate::trial::Trial;
 use std::collections::BTreeSet;
 use std::ops::Range;
+use tidegate_sim::erlang::Target as Aim;
 use tidegate_sim::erlang::varying::Approach;
 use tidegate_sim::internal::{can_serve, queues};
 use tidegate_sim::run::PairSums;
@@ -29,6 +32,8 @@ const STEP_MAX: f64 = 0.8;
 const MARGINS: (f64, f64) = (-2.0, 8.0);
 /// Standard errors by which a judgement must find a target met.
 const JUDGED_BY: f64 = 3.0;
+/// Work with a shorter threshold cannot lie while nobody is on shift, so it is only spread over the next intervals.
+const UNATTENDED_MIN_S: f64 = 3.0 * 3_600.0;
 /// Where a larger share of the need is uncovered, asking for more would only inflate the gap.
 const SHORT_MAX: f64 = 0.02;
 
@@ -48,6 +53,8 @@ pub(super) struct Need {
     formula: Vec<f64>,
     margin: Vec<f64>,
     least: Vec<i32>,
+    /// The demands that have a deadline, and what they need on top.
+    deadline: Option<(Vec<usize>, Deadline)>,
 }
 
 /// All rows.
@@ -76,7 +83,11 @@ impl Needs {
         let of_interval = (interval_s / 60.0) as usize / model.slot_min as usize;
         let able: Vec<Vec<usize>> = scenario.demand.iter().map(|demand| able(trial, demand)).collect();
         let within_s = |d: usize| scenario.demand[d].within.unwrap_or(scenario.within).seconds();
+        let has_deadline = |d: &usize| within_s(*d) >= UNATTENDED_MIN_S;
         let offered = |d: usize| {
+            if has_deadline(&d) {
+                return smoothed(&scenario.demand[d], &coming.offered[d], interval_s);
+            }
             let open: Vec<bool> =
                 model.reached(period, &able[d]).chunks(of_interval).map(|slots| !slots.contains(&false)).collect();
             deferred(
@@ -88,9 +99,22 @@ impl Needs {
         let offered: Vec<Vec<f64>> = (0..able.len()).map(offered).collect();
         let contacts = |d: &usize| offered[*d].iter().sum::<f64>();
         let sets = unions(&able);
+        let slots = (period.length / model.slot_min) as usize;
         let row = |groups: &Vec<usize>| {
             let demands: Vec<usize> = (0..able.len()).filter(|d| !able[*d].is_empty() && is_within(&able[*d], groups)).collect();
+            let (waiting, demands): (Vec<usize>, Vec<usize>) = demands.into_iter().partition(has_deadline);
             let own: Vec<usize> = demands.iter().copied().filter(|d| able[*d] == *groups).collect();
+            let deadline = waiting.iter().map(|d| within_s(*d)).reduce(f64::min).map(|within_s| {
+                let slot_s = interval_s / of_interval as f64;
+                let work_s =
+                    |slot: usize| waiting.iter().map(|d| offered[*d][slot / of_interval] * coming.handle_s[*d]).sum::<f64>();
+                let most = period.options.max_occupancy.unwrap_or(1.0);
+                let work: Vec<f64> = (0..slots).map(|slot| work_s(slot) / of_interval as f64 / slot_s / most).collect();
+                let shares = waiting.iter().flat_map(|d| aims(trial, &period.plan.target, Some(*d)));
+                let late_share = shares.map(|aim| if let Aim::ServiceLevel { share, .. } = aim { 1.0 - share } else { 0.0 });
+                let starts = model.problem.starts.iter().filter(|start| groups.iter().any(|g| period.is_for(start.kind, *g)));
+                Deadline::new(&model.problem, starts, &work, within_s, late_share.reduce(f64::min).unwrap_or(0.0))
+            });
             let all = demands.iter().map(contacts).sum::<f64>().max(f64::MIN_POSITIVE);
             let mean = |of: &dyn Fn(usize) -> f64| demands.iter().map(|d| contacts(d) * of(*d)).sum::<f64>() / all;
             let (handle_s, leaving) = (mean(&|d| coming.handle_s[d]), mean(&|d| coming.patience_s[d].map_or(0.0, f64::recip)));
@@ -98,8 +122,12 @@ impl Needs {
             let load: Vec<f64> = intervals().map(|i| demands.iter().map(|d| offered[*d][i] * coming.handle_s[*d]).sum()).collect();
             let pooled: Vec<f64> = load.iter().map(|load| load / handle_s.max(f64::MIN_POSITIVE)).collect();
             let aims = aims(trial, &period.plan.target, demands.iter().copied().max_by(|a, b| contacts(a).total_cmp(&contacts(b))));
-            let agents =
-                need(trial, Approach::ModifiedOfferedLoad, &pooled, handle_s, (leaving > 0.0).then(|| leaving.recip()), &aims);
+            let patience_s = (leaving > 0.0).then(|| leaving.recip());
+            let agents = if demands.is_empty() {
+                load.clone()
+            } else {
+                need(trial, Approach::ModifiedOfferedLoad, &pooled, handle_s, patience_s, &aims)
+            };
             let is_whole = sets.iter().all(|other| other == groups || !is_within(groups, other));
             let theirs = || model.agents.iter().filter(|agent| groups.contains(&agent.group));
             let presence =
@@ -118,6 +146,7 @@ impl Needs {
                 formula: agents.iter().zip(&load).map(|(agents, load)| if *load > 0.0 { *agents } else { 0.0 }).collect(),
                 margin: vec![0.0; load.len()],
                 least: intervals().map(least).collect(),
+                deadline: deadline.map(|deadline| (waiting, deadline)),
                 demands,
                 own,
             }
@@ -125,7 +154,7 @@ impl Needs {
         Self {
             rows: sets.iter().map(row).collect(),
             of_interval,
-            slots: (period.length / model.slot_min) as usize,
+            slots,
             overhang: model.overhang,
             grids: (trial.levers.interval.whole_ms() / scenario.grid.whole_ms().max(1)).max(1) as usize,
         }
@@ -136,7 +165,7 @@ impl Needs {
         let mut is_changed = false;
         for (need, row) in self.rows.iter().zip(rows) {
             for (slot, old) in row.need.iter_mut().enumerate().take(self.slots + self.overhang) {
-                let new = need.rostered(slot % self.slots / self.of_interval);
+                let new = need.in_slot(slot % self.slots, self.of_interval);
                 is_changed |= std::mem::replace(old, new) != new;
             }
         }
@@ -144,9 +173,20 @@ impl Needs {
     }
 
     /// Moves the margins as advised. With `least` they only rise, for the goals that are not met, and by that much at least.
-    pub(super) fn follow(&mut self, advice: &[Advice], rows: &[Row], least: Option<f64>) {
+    pub(super) fn follow(&mut self, problem: &Problem, advice: &[Advice], rows: &[Row], least: Option<f64>) {
         let (of_interval, grids, slots) = (self.of_interval, self.grids, self.slots);
         for (need, row) in self.rows.iter_mut().zip(rows) {
+            if let Some((waiting, deadline)) = &mut need.deadline {
+                let own = advice.iter().filter(|advice| advice.goal.demand.is_none_or(|d| waiting.contains(&d)));
+                let steps =
+                    own.map(|advice| least.map_or(advice.step, |least| if advice.is_met { 0.0 } else { advice.step.max(least) }));
+                let reached = || (0..slots).filter(|slot| need.reached[*slot]);
+                let short: i32 = reached().map(|slot| (row.need[slot] - row.staffed[slot]).max(0)).sum();
+                let is_stuck = f64::from(short) > SHORT_MAX * reached().map(|slot| f64::from(row.need[slot])).sum::<f64>();
+                let step = steps.reduce(f64::max).filter(|step| !is_stuck || *step < 0.0).unwrap_or(0.0);
+                // Agents who wait for live contacts may do most of it.
+                deadline.adjust(problem, step / 4.0, if need.demands.is_empty() { 0.0 } else { -0.9 });
+            }
             // A row with demands of its own follows these. Once margins only rise, more agents for the others relieve them too.
             let demands = if least.is_some() || need.own.is_empty() { &need.demands } else { &need.own };
             let mut steps: Vec<Option<f64>> = vec![None; need.margin.len()];
@@ -171,10 +211,19 @@ impl Needs {
 }
 
 impl Need {
-    /// Agents to have on the queues in an interval, absent ones included.
-    pub(super) fn rostered(&self, interval: usize) -> i32 {
-        let agents = self.formula[interval] + self.margin[interval] * self.formula[interval].sqrt();
-        ((agents / self.presence).round() as i32).max(self.least[interval])
+    /// Agents to have on the queues in a slot, absent ones included.
+    pub(super) fn in_slot(&self, slot: usize, of_interval: usize) -> i32 {
+        let interval = slot / of_interval;
+        let live = self.formula[interval] + self.margin[interval] * self.formula[interval].sqrt();
+        let waiting = self.deadline.as_ref().map_or(0.0, |(_, deadline)| deadline.agents[slot]) / self.presence;
+        let agents = (live / self.presence + waiting).round().max(waiting.ceil());
+        (agents as i32).max(self.least[interval])
+    }
+
+    /// The same throughout an interval.
+    pub(super) fn rostered(&self, interval: usize, needs: &Needs) -> i32 {
+        let slots = interval * needs.of_interval..needs.slots.min((interval + 1) * needs.of_interval);
+        slots.map(|slot| self.in_slot(slot, needs.of_interval)).min().unwrap_or(0)
     }
 }
 

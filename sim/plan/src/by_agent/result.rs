@@ -132,7 +132,7 @@ impl Outcome {
         let required = intervals.clone().map(|at| need.iter().map(|agents| agents[at]).sum()).collect();
         let requirements = needs.rows.iter().map(|row| Requirement {
             groups: row.groups.iter().map(|g| scenario.group[*g].name.clone()).collect(),
-            agents: intervals.clone().map(|at| row.rostered(at)).collect(),
+            agents: intervals.clone().map(|at| row.rostered(at, needs)).collect(),
         });
         let staffed = planner.scenario.with_base(roster_of(&at_work).on(scenario));
         let mut solution = Solution::new(scenario, plan.sealed(), staffed, checks, period.options);
@@ -150,7 +150,7 @@ fn by_group(needs: &Needs, on_queue: &[Vec<i32>]) -> Vec<Vec<f64>> {
     let mut need = vec![vec![0.0; intervals]; on_queue.len()];
     for (row, at) in needs.rows.iter().filter(|row| row.is_whole).flat_map(|row| (0..intervals).map(move |at| (row, at))) {
         let there = |g: &usize| f64::from(on_queue[*g].iter().skip(at * needs.of_interval).take(needs.of_interval).sum::<i32>());
-        let (all, agents) = (row.groups.iter().map(there).sum::<f64>(), f64::from(row.rostered(at)) * row.presence);
+        let (all, agents) = (row.groups.iter().map(there).sum::<f64>(), f64::from(row.rostered(at, needs)) * row.presence);
         for g in &row.groups {
             need[*g][at] = agents * if all > 0.0 { there(g) / all } else { f64::from(*g == row.groups[0]) };
         }
@@ -213,7 +213,7 @@ fn gaps(period: &Period<'_>, model: &Model<'_>, needs: &Needs, at_work: &[Assign
     {
         let rows = needs.rows.iter().filter(|row| whole.groups.contains(&row.groups[0]));
         let short = rows
-            .map(|row| (row.rostered(slot / needs.of_interval) - row.groups.iter().map(|g| on_queue[*g][slot]).sum::<i32>(), row));
+            .map(|row| (row.in_slot(slot, needs.of_interval) - row.groups.iter().map(|g| on_queue[*g][slot]).sum::<i32>(), row));
         let Some((short, row)) =
             short.filter(|(short, _)| *short > 0).max_by_key(|(short, row)| (*short, usize::MAX - row.groups.len()))
         else {

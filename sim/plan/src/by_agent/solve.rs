@@ -112,7 +112,7 @@ impl Rounds<'_> {
         let mut advised: Vec<Advice> = Vec::new();
         for round in 0..FREE_ROUNDS + RISING_ROUNDS {
             let is_changed = if round < FREE_ROUNDS {
-                self.needs.follow(&advised, &self.search.coverage.rows, None);
+                self.needs.follow(&self.model.problem, &advised, &self.search.coverage.rows, None);
                 self.needs.ask(&mut self.search.coverage.rows)
             } else {
                 advised.iter().any(|advice| !advice.is_met) && self.raise(&advised, RISE)
@@ -175,7 +175,7 @@ impl Rounds<'_> {
         let rows = &mut self.search.coverage.rows;
         let (before, old) = (short(&self.needs, rows), self.needs.clone());
         for _ in 0..RISES_MAX {
-            self.needs.follow(advice, rows, Some(least));
+            self.needs.follow(&self.model.problem, advice, rows, Some(least));
             self.needs.ask(rows);
             if short(&self.needs, rows) > before {
                 return true;

@@ -174,5 +174,5 @@ pub(super) fn run(workload: &Workload, options: &Options, crew: &dyn Crew) -> Re
         Requirement { agents: *agents, service_level, occupancy, mean_wait_s: wait_s, asa_s: wait_s, ..Requirement::IDLE }
     });
     let simulation = Simulation { replications, unsettled_intervals: 0 };
-    Ok(Found { requirements: requirements.collect(), simulation, erlang_c_level: None, erlang_a_level: None })
+    Ok(Found { requirements: requirements.collect(), simulation, erlang_c_level: None, erlang_a_level: None, margin_hours: 0.0 })
 }

@@ -21,6 +21,11 @@ impl<'a> Pool<'a> {
         Self { per_second: row.offered / f64::from(row.interval_s), aht_s: row.aht_s, slow_down, patience_s }
     }
 
+    /// With a pause after each contact, as part of its handle time.
+    pub(super) fn with_pause(self, pause_s: f64) -> Self {
+        Self { aht_s: self.aht_s + pause_s, ..self }
+    }
+
     /// The agents who would be fully busy if nobody abandoned.
     pub(super) fn load(&self) -> f64 {
         self.per_second * self.aht_s * self.slow_down.last().unwrap_or(&1.0) / self.slow_down.len() as f64

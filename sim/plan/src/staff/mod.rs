@@ -16,10 +16,12 @@
 //! ```
 
 mod deferred;
+pub(crate) mod described;
 pub(crate) mod formula;
 mod input;
 mod result;
 mod search;
+mod solved;
 pub(crate) mod workload;
 
 pub use input::{CONCURRENCY_MAX, Deferred, INTERVALS_MAX, Interval, Method, Options, SIMULATED_CONTACTS_MAX, StaffError};
@@ -27,6 +29,7 @@ pub use result::{Requirement, Simulation, Staffed, StaffedInterval, Total, Total
 pub use workload::shows_daily_variation;
 
 use formula::Pool;
+use solved::Solved;
 use tidegate_sim::calibrate::Calibration;
 use tidegate_sim::run::Crew;
 use workload::Workload;
@@ -37,7 +40,7 @@ use workload::Workload;
 /// [`StaffError`].
 pub fn staff(intervals: &[Interval], options: &Options, crew: &dyn Crew) -> Result<Staffed, StaffError> {
     options.check()?;
-    solve(Workload::of_intervals(intervals, options)?, options, crew)
+    Ok(Staffed::new(&solve(Workload::of_intervals(intervals, options, None)?, options, crew)?, options))
 }
 
 /// Staffs a typical week, dated as the seven days after the log. All queues share one pool of agents. The options' AHT, patience
@@ -46,11 +49,10 @@ pub fn staff(intervals: &[Interval], options: &Options, crew: &dyn Crew) -> Resu
 /// # Errors
 /// [`StaffError`].
 pub fn staff_fitted(fitted: &Calibration, options: &Options, crew: &dyn Crew) -> Result<Staffed, StaffError> {
-    options.check()?;
-    solve(Workload::of_calibration(fitted, options)?, options, crew)
+    described::staff_log(fitted, None, options, crew)
 }
 
-fn solve(workload: Workload, options: &Options, crew: &dyn Crew) -> Result<Staffed, StaffError> {
+fn solve(workload: Workload, options: &Options, crew: &dyn Crew) -> Result<Solved, StaffError> {
     let workload = &match &options.deferred {
         Some(deferred) => workload.in_opening_hours(deferred, options)?,
         None => workload,
@@ -70,22 +72,25 @@ fn solve(workload: Workload, options: &Options, crew: &dyn Crew) -> Result<Staff
     if method == Method::ErlangA && !has_patience {
         return Err(StaffError::NoPatience);
     }
-    let by_formula = |patience_s| {
+    let by_formula = |patience_s, pause_s| {
         let each = workload.rows.iter().map(|row| {
             if crew.stopped() {
                 return Err(StaffError::Cancelled);
             }
-            let required = Pool::of_row(row, &workload.slow_down, patience_s).required(options);
+            let required = Pool::of_row(row, &workload.slow_down, patience_s).with_pause(pause_s).required(options);
             required.map_err(|source| StaffError::Formula { interval: row.name(), source })
         });
         each.collect::<Result<Vec<_>, _>>()
     };
-    let erlang_c = by_formula(None)?;
-    let erlang_a = has_patience.then(|| by_formula(workload.patience_s)).transpose()?;
+    let erlang_c = by_formula(None, 0.0)?;
+    let erlang_a = has_patience.then(|| by_formula(workload.patience_s, 0.0)).transpose()?;
     let simulate = || match options.deferred {
         Some(_) => deferred::run(workload, options, crew),
-        None => search::run(workload, options, &erlang_c, erlang_a.as_deref(), crew),
+        None => {
+            let with_pauses = workload.agents.as_ref().map(|_| by_formula(workload.patience_s, workload.pause_s())).transpose()?;
+            search::run(workload, options, (&erlang_c, erlang_a.as_deref()), with_pauses.as_deref(), crew)
+        }
     };
     let simulated = options.simulate.then(simulate).transpose()?;
-    Ok(Staffed::new(workload, options, method, &erlang_c, erlang_a.as_deref(), simulated.as_ref()))
+    Ok(Solved::new(workload, options, method, erlang_c, erlang_a, simulated))
 }

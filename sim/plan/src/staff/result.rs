@@ -1,7 +1,7 @@
 //! The result of a staffing calculation, and the arithmetic from agents at work to scheduled agents, FTE and cost.
 
-use super::search::Found;
-use super::workload::{Row, Workload};
+use super::solved::Solved;
+use super::workload::Row;
 use super::{Method, Options};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,6 +25,12 @@ pub struct Staffed {
     pub totals: Totals,
     /// How the simulation went, if there was one.
     pub simulation: Option<Simulation>,
+    /// With an agent model: the range that holds the service level of nine real weeks in ten, if the volumes are as forecast.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub service_level_interval: Option<[f64; 2]>,
+    /// The simulated agent hours that only make it 95 % certain that each interval meets the target.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub margin_hours: Option<f64>,
     /// By queue and time.
     pub intervals: Vec<StaffedInterval>,
 }
@@ -155,23 +161,17 @@ pub fn scheduled(agents: f64, shrinkage: f64) -> u32 {
 }
 
 impl Staffed {
-    pub(super) fn new(
-        workload: &Workload,
-        options: &Options,
-        method: Method,
-        erlang_c: &[Requirement],
-        erlang_a: Option<&[Requirement]>,
-        found: Option<&Found>,
-    ) -> Self {
-        let rows = &workload.rows;
+    pub(super) fn new(solved: &Solved, options: &Options) -> Self {
+        let Solved { rows, erlang_c, erlang_a, found, .. } = solved;
+        let Solved { method, weeks, .. } = *solved;
+        let found = found.as_ref();
         let with_shrinkage = |each: &[Requirement]| -> Vec<Requirement> {
             let one =
                 |(of, row): (&Requirement, &Row)| Requirement { scheduled: scheduled(of.agents.into(), row.shrinkage), ..*of };
             each.iter().zip(rows).map(one).collect()
         };
-        let (erlang_c, erlang_a) = (with_shrinkage(erlang_c), erlang_a.map(with_shrinkage));
+        let (erlang_c, erlang_a) = (with_shrinkage(erlang_c), erlang_a.as_deref().map(with_shrinkage));
         let simulated = found.map(|found| with_shrinkage(&found.requirements));
-        let weeks = workload.weeks.unwrap_or_else(|| weeks(rows));
         let total = |each: &[Requirement], simulated_service_level| Total {
             simulated_service_level,
             ..Total::new(rows, each, weeks, options)
@@ -214,14 +214,24 @@ impl Staffed {
                 simulated,
             }
         };
-        let concurrency = u16::try_from(workload.slow_down.len()).ok();
+        let offered: f64 = rows.iter().map(|row| row.offered).sum();
+        let service_level_interval = totals.simulated.zip(solved.margins).map(|(total, [below, above])| {
+            [total.service_level - below / offered, total.service_level + above / offered].map(|limit| limit.clamp(0.0, 1.0))
+        });
         Self {
             method,
-            options: Options { patience_s: workload.patience_s, concurrency, method: Some(method), ..options.clone() },
-            offered: rows.iter().map(|row| row.offered).sum(),
+            options: Options {
+                patience_s: solved.patience_s,
+                concurrency: solved.concurrency,
+                method: Some(method),
+                ..options.clone()
+            },
+            offered,
             weeks,
-            intervals_without_aht: workload.without_aht,
+            intervals_without_aht: solved.without_aht,
             totals,
+            service_level_interval,
+            margin_hours: found.filter(|_| options.deferred.is_none()).map(|found| found.margin_hours),
             simulation: found.map(|found| found.simulation),
             intervals: rows.iter().enumerate().map(interval).collect(),
         }

@@ -8,8 +8,10 @@
 use super::formula::{Pool, service_level};
 use super::workload::{CONTACTS, Row, Workload, with_lead};
 use super::{Options, Requirement, SIMULATED_CONTACTS_MAX, Simulation, StaffError};
+use std::collections::BTreeMap;
 use tidegate_sim::erlang::{AGENTS_MAX, ErlangError};
 use tidegate_sim::floor::Setup;
+use tidegate_sim::internal::set_pauses;
 use tidegate_sim::run::{Crew, IntervalSums, PairSums, RunConfig, simulate};
 use tidegate_sim::scenario::{Staffing, WholeScenario};
 
@@ -28,12 +30,15 @@ const EARLIER_ERROR: f64 = 0.7;
 /// A service level that is carried further than this is a guess.
 const FAR: f64 = 0.15;
 
+#[derive(Clone)]
 pub(super) struct Found {
     pub requirements: Vec<Requirement>,
     pub simulation: Simulation,
     /// The overall service level of each formula's staffing, simulated.
     pub erlang_c_level: Option<f64>,
     pub erlang_a_level: Option<f64>,
+    /// The agent hours that the confidence of meeting the target costs.
+    pub margin_hours: f64,
 }
 
 /// What is known of one interval.
@@ -41,6 +46,8 @@ struct Evidence<'a> {
     pool: Pool<'a>,
     options: &'a Options,
     offered: f64,
+    /// The handle time with the gap after it, which counts towards occupancy, over that without.
+    with_gap: f64,
     /// The formula's answer, which stands until a contact has been simulated.
     start: Requirement,
     /// The change in the log-odds of the service level for one more agent.
@@ -69,15 +76,19 @@ struct Estimate {
     carried: f64,
 }
 
+pub(super) fn usual_replications(contacts: f64) -> u64 {
+    (BUDGET / contacts).clamp(REPLICATIONS.0, REPLICATIONS.1) as u64
+}
+
 pub(super) fn run(
     workload: &Workload,
     options: &Options,
-    erlang_c: &[Requirement],
-    erlang_a: Option<&[Requirement]>,
+    (erlang_c, erlang_a): (&[Requirement], Option<&[Requirement]>),
+    with_pauses: Option<&[Requirement]>,
     crew: &dyn Crew,
 ) -> Result<Found, StaffError> {
     let contacts: f64 = workload.rows.iter().map(|row| row.offered).sum();
-    let replications = options.replications.map_or((BUDGET / contacts).clamp(REPLICATIONS.0, REPLICATIONS.1) as u64, u64::from);
+    let replications = options.replications.map_or(usual_replications(contacts), u64::from);
     if contacts * replications as f64 > SIMULATED_CONTACTS_MAX {
         return Err(StaffError::TooManyContacts { contacts, replications });
     }
@@ -87,7 +98,7 @@ pub(super) fn run(
     let blocks = workload.blocks.len() as u64;
     crew.reckons(Some(blocks * (ROUNDS * each_round + if erlang_a.is_some() { each_round.div_ceil(2) } else { 0 })));
 
-    let start = erlang_a.unwrap_or(erlang_c);
+    let start = with_pauses.or(erlang_a).unwrap_or(erlang_c);
     // Errors are measured on the service level. Where that is no target, they are measured around the level that the targets give.
     let mut options = options.clone();
     if options.ignore_service_level {
@@ -104,9 +115,11 @@ pub(super) fn run(
     let mut handed_on = 0.0;
     intervals.iter_mut().zip(&agents).for_each(|(interval, agents)| handed_on = interval.follow(handed_on, *agents));
     let (mut first_level, mut counted, mut unsettled_intervals) = (None, 0, 0);
+    let firsts = firsts_alike(&workload.rows);
     for round in 0..2 * ROUNDS {
-        let sums = play(&agents, round, each_round)?;
+        let mut sums = play(&agents, round, each_round)?;
         let level = overall(&sums);
+        share_between_equal_days(&mut sums, &firsts);
         first_level = first_level.or(level);
         counted += 1;
         // Early rounds aim at the margin that will be left at the end, not at their own wide one.
@@ -127,15 +140,25 @@ pub(super) fn run(
                 interval.seen.clear();
             }
         }
+        (0..agents.len()).for_each(|at| agents[at] = agents[firsts[at]]);
         if is_far_off {
             counted = 0;
         } else if counted >= ROUNDS && unsettled_intervals == 0 {
             break;
         }
     }
-    let (erlang_c_level, erlang_a_level) = match erlang_a {
-        Some(_) => (overall(&play(&agents_of(erlang_c), 0, each_round.div_ceil(2))?), first_level),
-        None => (first_level, None),
+    let level_of = |plan: &[Requirement]| {
+        if std::ptr::eq(plan, start) {
+            Ok(first_level)
+        } else {
+            play(&agents_of(plan), 0, each_round.div_ceil(2)).map(|sums| overall(&sums))
+        }
+    };
+    let erlang_c_level = level_of(erlang_c)?;
+    let erlang_a_level = erlang_a.map(level_of).transpose()?.flatten();
+    let margin = |((interval, agents), row): ((&Evidence<'_>, &u32), &Row)| {
+        let enough = interval.best(0.0, true).map_or(*agents, |best| best.of.agents);
+        f64::from(agents.saturating_sub(enough)) * f64::from(row.interval_s) / 3_600.0
     };
     let settled = |(interval, agents): (&Evidence<'_>, &u32)| interval.estimate(*agents).map_or(interval.start, |found| found.of);
     Ok(Found {
@@ -143,7 +166,33 @@ pub(super) fn run(
         simulation: Simulation { replications: counted * each_round, unsettled_intervals },
         erlang_c_level,
         erlang_a_level,
+        margin_hours: intervals.iter().zip(&agents).zip(&workload.rows).map(margin).sum(),
     })
+}
+
+/// For each row, the same row of the first day that has the same contacts throughout.
+fn firsts_alike(rows: &[Row]) -> Vec<usize> {
+    let mut known = BTreeMap::new();
+    let mut firsts = Vec::new();
+    for day in rows.chunk_by(|a, b| a.queue == b.queue && a.day() == b.day()) {
+        let of =
+            |row: &Row| (row.local_s().rem_euclid(86_400), [row.offered, row.aht_s, row.day_cv, row.interval_cv].map(f64::to_bits));
+        let first = *known.entry(day.iter().map(of).collect::<Vec<_>>()).or_insert(firsts.len());
+        firsts.extend(first..first + day.len());
+    }
+    firsts
+}
+
+/// Gives equal days the results of all of them, so that chance does not staff them differently.
+fn share_between_equal_days(sums: &mut [IntervalSums], firsts: &[usize]) {
+    for (at, first) in firsts.iter().enumerate().filter(|(at, first)| at != *first) {
+        let (own, all) = (sums[at], &mut sums[*first]);
+        all.served_within.merge(&own.served_within);
+        all.abandoned.merge(&own.abandoned);
+        all.wait_ms.merge(&own.wait_ms);
+        all.busy_ms.merge(&own.busy_ms);
+    }
+    firsts.iter().enumerate().for_each(|(at, first)| sums[at] = sums[*first]);
 }
 
 /// Simulates a plan and returns the sums of each row.
@@ -162,6 +211,8 @@ pub(super) fn play(
         scenario.group[0].staffing = Staffing { by_interval, grid: Some(scenario.grid), ..Staffing::default() };
         let mut scenario = WholeScenario::from(scenario);
         scenario.set_turns(CONTACTS, workload.turns.clone());
+        let pauses = workload.agents.as_ref().and_then(|agents| agents.pauses.clone()).map(|pauses| pauses.within(scenario.base()));
+        set_pauses(&mut scenario, pauses);
         let setup = Setup::from_whole(scenario, "staffing", "", workload.policy.clone())?;
         // Every round and block has customers of its own, and none that `simulate` uses with a small seed.
         let seed = seed ^ (((round + 1) << 32) + block.rows.start as u64).wrapping_mul(0xD1B5_4A32_D192_ED03);
@@ -190,7 +241,8 @@ fn log_odds(share: f64) -> f64 {
 
 impl<'a> Evidence<'a> {
     fn new(row: &Row, workload: &'a Workload, options: &'a Options, start: Requirement) -> Result<Self, ErlangError> {
-        let pool = Pool::of_row(row, &workload.slow_down, workload.patience_s);
+        let pool = Pool::of_row(row, &workload.slow_down, workload.patience_s).with_pause(workload.pause_s());
+        let with_gap = row.aht_s / (row.aht_s - workload.gap_s()).max(row.aht_s / 2.0).max(1e-3);
         let mut slope = 1.0 / pool.load().max(1.0).sqrt();
         if start.agents > 0 {
             let next = pool.with(f64::from(start.agents + 1))?.map_or(0.0, |queue| service_level(&queue, options.within_s));
@@ -201,7 +253,7 @@ impl<'a> Evidence<'a> {
         let fewest = if options.within_s >= f64::from(row.interval_s) { start.agents } else { 1 };
         let handle_times = f64::from(row.interval_s) / (row.aht_s * workload.slow_down.last().unwrap_or(&1.0)).max(1e-3);
         let inherits = -libm::expm1(-handle_times) / handle_times;
-        Ok(Self { pool, options, offered: row.offered, start, slope, fewest, inherits, earlier: 0.0, seen: Vec::new() })
+        Ok(Self { pool, with_gap, options, offered: row.offered, start, slope, fewest, inherits, earlier: 0.0, seen: Vec::new() })
     }
 
     /// Takes what the interval before hands on, and returns what this one hands on with these agents.
@@ -295,7 +347,7 @@ impl<'a> Evidence<'a> {
             // The simulator's intervals count an agent with any chat as busy; the share of slots in use is the formula's.
             self.pool.with(f64::from(agents)).ok().flatten().map_or(1.0, |queue| queue.occupancy())
         } else {
-            of.occupancy.min(1.0)
+            (of.occupancy * self.with_gap).min(1.0)
         };
         Some(Estimate { of, error: (1.0 / weights).sqrt(), carried })
     }

@@ -5,6 +5,7 @@
 
 use super::input::{DURATION_MAX_S, INTERVALS_MAX, SHRINKAGE, is_shrinkage};
 use super::{Deferred, Interval, Options, StaffError, deferred, result};
+use crate::agents::AgentModel;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use tidegate_core::policy::{AsyncQueue, QueueSelection, WholePolicy};
@@ -93,6 +94,8 @@ pub(super) struct Workload {
     pub weeks: Option<f64>,
     /// With turns, the rows have the AHT of a whole conversation, and the blocks that of one turn.
     pub turns: Option<Turns>,
+    /// The model whose pauses are simulated. The rows' AHT includes its gap, and the blocks' does not.
+    pub agents: Option<AgentModel>,
 }
 
 impl Row {
@@ -152,7 +155,7 @@ impl Row {
 }
 
 impl Workload {
-    pub fn of_intervals(intervals: &[Interval], options: &Options) -> Result<Self, StaffError> {
+    pub fn of_intervals(intervals: &[Interval], options: &Options, agents: Option<&AgentModel>) -> Result<Self, StaffError> {
         if intervals.len() > INTERVALS_MAX {
             return Err(StaffError::TooManyIntervals);
         }
@@ -164,7 +167,36 @@ impl Workload {
             rows = pooled(&rows);
             check_order(&rows)?;
         }
-        Self::of_rows(rows, options).map(|workload| Self { without_aht, ..workload })
+        let workload = Self { without_aht, ..Self::of_rows(rows, options)? };
+        Ok(match agents {
+            Some(agents) => workload.with_agents(agents, options),
+            None => workload,
+        })
+    }
+
+    /// The same contacts, handled as the model says. An AHT among the options includes the gap already.
+    fn with_agents(mut self, agents: &AgentModel, options: &Options) -> Self {
+        let gap_s = options.aht_s.map_or(0.0, |aht_s| agents.gap_s.min(aht_s / 2.0));
+        self.rows.iter_mut().filter(|row| row.offered > 0.0).for_each(|row| row.aht_s += agents.gap_s - gap_s);
+        for demand in self.blocks.iter_mut().flat_map(|block| &mut block.scenario.demand) {
+            demand.handle = agents.handle(span(1.0));
+            demand.wrap_up = agents.wrap_up();
+            demand.handle_profile.iter_mut().flat_map(|profile| &mut profile.factors).for_each(|aht_s| *aht_s -= gap_s);
+        }
+        let mut agents = agents.clone();
+        agents.pauses.iter_mut().for_each(|pauses| pauses.unqueued = [(CONTACTS.to_owned(), agents.unqueued)].into());
+        Self { agents: Some(agents).filter(|agents| agents.pauses.is_some()), ..self }
+    }
+
+    /// The part of the rows' AHT that is simulated as a pause.
+    pub fn gap_s(&self) -> f64 {
+        self.agents.as_ref().map_or(0.0, |agents| agents.gap_s)
+    }
+
+    /// The mean pause beyond that, while a customer waits.
+    pub fn pause_s(&self) -> f64 {
+        let pauses = self.agents.as_ref().and_then(|agents| agents.pauses.as_ref());
+        pauses.map_or(0.0, |pauses| (pauses.mean_s(1) - self.gap_s()).max(0.0))
     }
 
     /// The same contacts on a clock that stands still while the team is closed.
@@ -216,7 +248,8 @@ impl Workload {
         Self::new(rows, blocks, options.patience_s, slow_down)
     }
 
-    pub fn of_calibration(fitted: &Calibration, options: &Options) -> Result<Self, StaffError> {
+    pub fn of_calibration(fitted: &Calibration, options: &Options, agents: Option<&AgentModel>) -> Result<Self, StaffError> {
+        let agents = agents.filter(|agents| agents.pauses.is_some() && options.deferred.is_none());
         let fitted = &usable(fitted, options)?;
         let fit = FittedPool::new(fitted);
         let slow_down = options.factors().unwrap_or_else(|| fit.slow_down.clone());
@@ -239,7 +272,8 @@ impl Workload {
             }
             let mut whole_day = planned_day(day.weekday(), fitted, Staffing::default())?;
             // The gap between two contacts while customers wait is unrecorded wrap-up: it counts towards AHT and occupancy.
-            let gap = whole_day.group[0].hidden_idle.take();
+            let gap = whole_day.group[0].hidden_idle.take().filter(|_| agents.is_none());
+            whole_day.group[0].steps_away.take_if(|_| agents.is_some());
             whole_day.demand.iter_mut().for_each(|demand| demand.wrap_up.clone_from(&gap));
             apply(&mut whole_day, options, &slow_down);
             for range in runs(&rows, first..rows.len()) {
@@ -249,6 +283,7 @@ impl Workload {
                     *contacts = contacts.as_ref().map(|contacts| contacts[own.clone()].to_vec());
                     demand.handle_profile = Some(Profile { grid, factors: own.clone().map(|i| fit.factor(hour(i))).collect() });
                     if let Some(aht_s) = options.aht_s {
+                        let aht_s = aht_s - agents.map_or(0.0, |agents| agents.gap_s.min(aht_s / 2.0));
                         (demand.handle, demand.handle_profile, demand.wrap_up) = (Spread::exponential_seconds(aht_s), None, None);
                     }
                 }
@@ -262,14 +297,28 @@ impl Workload {
             block.rows = block.rows.start - closed..block.rows.end - closed;
         }
         let rows = rows.into_iter().zip(is_open).filter_map(|(row, is_open)| is_open.then_some(row)).collect();
-        Self::new(rows, blocks, options.patience_s.or(fit.patience_s), slow_down)
-            .map(|workload| Self { is_fitted: true, ..workload })
+        Self::new(rows, blocks, options.patience_s.or(fit.patience_s), slow_down).map(|workload| Self {
+            is_fitted: true,
+            agents: agents.cloned(),
+            ..workload
+        })
     }
 
     fn new(rows: Vec<Row>, blocks: Vec<Block>, patience_s: Option<f64>, slow_down: Vec<f64>) -> Result<Self, StaffError> {
         let text = blocks.first().and_then(|block| block.scenario.policy_text.as_deref()).ok_or(StaffError::NoContacts)?;
         let policy = policy(text, &slow_down)?;
-        Ok(Self { rows, blocks, policy, patience_s, slow_down, without_aht: 0, is_fitted: false, weeks: None, turns: None })
+        Ok(Self {
+            rows,
+            blocks,
+            policy,
+            patience_s,
+            slow_down,
+            without_aht: 0,
+            is_fitted: false,
+            weeks: None,
+            turns: None,
+            agents: None,
+        })
     }
 }
 
