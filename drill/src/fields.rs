@@ -84,7 +84,7 @@ mod tests {
     const LEFT_OUT: &str = "ai.questions ai.requests_per_minute ai.tokens ai.tokens_per_minute at_end campaign channel.preferred_agents \
         channel.trunks cool_down demand.arrivals.busyness demand.callback demand.deadline demand.email demand.reply_after \
         demand.transfer demand.turns fairness group.accept group.handle_cv group.handle_factor group.handle_factors \
-        group.hidden_idle group.learning group.steps_away plan warm_up";
+        group.hidden_idle group.learning group.steps_away pauses plan warm_up";
 
     /// The keys of the table that a part of the schema describes, if it is one.
     fn properties<'a>(schema: &'a Value, part: &'a Value) -> Option<&'a serde_json::Map<String, Value>> {

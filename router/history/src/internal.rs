@@ -3,7 +3,9 @@
 pub use crate::calls::{CallKey, CallSearch, PastCall, list_calls};
 pub use crate::index::{first_sender, index_backlog, tenants_to_index};
 pub use crate::migrate::{Migration, MigrationError, migrate};
-pub use crate::planning::{AgentPeriod, Demand, agent_periods, complete_since, demand, in_use_since, recent_stays};
+pub use crate::planning::{
+    AgentPeriod, Demand, FinishedStay, agent_periods, complete_since, demand, finished_stays, in_use_since, recent_stays,
+};
 pub use crate::pressure::is_under_pressure;
 pub use crate::report::{connect_rate, set_mail_targets, set_opening_hours};
 pub use crate::responses::{

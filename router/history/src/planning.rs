@@ -16,6 +16,27 @@ const INTERVALS_AT_ONCE: usize = 96;
 const PERIODS_MAX: usize = 2_000_000;
 /// Stays that show which accounts feed a queue.
 const RECENT_MAX: usize = 2_000;
+/// The stays that began in a range, with their talk and wrap-up time.
+const STAYS: &str = "SELECT t.is_ai, t.cause, t.result, t.queue, t.entered_ms, t.accepted_ms,
+                            (SELECT s.talk_ms + s.released_ms - s.ended_ms FROM segment s
+                             WHERE s.tenant = ?1 AND s.contact = t.contact AND s.id = t.segment),
+                            t.account, t.agent, t.ended_ms
+                     FROM stay t WHERE t.tenant = ?1 AND t.entered_ms >= ?2 AND t.entered_ms < ?3";
+
+/// A stay that asked for a person, and was handled or abandoned.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct FinishedStay {
+    /// Its queue.
+    pub queue: QueueName,
+    /// The account that the contact came through.
+    pub account: AccountId,
+    /// Its start.
+    pub entered: Timestamp,
+    /// The wait for an agent.
+    pub waited: Millis,
+    /// Its agent's seat, with the talk and wrap-up time; none if the customer left while waiting.
+    pub handled: Option<(SeatId, Millis)>,
+}
 
 /// The stays that asked for a person in one queue and interval.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -74,7 +95,8 @@ pub fn in_use_since(history: &History, tenant: TenantId) -> Result<Option<Timest
     })
 }
 
-/// The demand in the intervals between ascending boundaries, by their start. `within` gives a queue's acceptable wait. Blocking.
+/// The demand in the intervals between ascending boundaries, by their start, queue and account. `within` gives the acceptable wait.
+/// Blocking.
 ///
 /// # Errors
 /// The database cannot be read.
@@ -82,22 +104,23 @@ pub fn demand(
     history: &History,
     tenant: TenantId,
     boundaries: &[Timestamp],
-    within: impl Fn(QueueName) -> Millis,
-) -> Result<BTreeMap<(Timestamp, QueueName), Demand>, Error> {
-    let sql = "SELECT t.is_ai, t.cause, t.result, t.queue, t.entered_ms, t.accepted_ms,
-                      (SELECT s.talk_ms + s.released_ms - s.ended_ms FROM segment s
-                       WHERE s.tenant = ?1 AND s.contact = t.contact AND s.id = t.segment)
-               FROM stay t WHERE t.tenant = ?1 AND t.entered_ms >= ?2 AND t.entered_ms < ?3";
+    within: impl Fn(QueueName, AccountId) -> Millis,
+) -> Result<BTreeMap<(Timestamp, QueueName, AccountId), Demand>, Error> {
     let mut all = BTreeMap::new();
     for first in (0..boundaries.len().saturating_sub(1)).step_by(INTERVALS_AT_ONCE) {
         let part = &boundaries[first..boundaries.len().min(first + INTERVALS_AT_ONCE + 1)];
         all.extend(history.read(|db| {
             let mut found = BTreeMap::<_, Demand>::new();
-            db.scan(sql, params![tenant.0, part[0], part[part.len() - 1]], |row| {
+            db.scan(STAYS, params![tenant.0, part[0], part[part.len() - 1]], |row| {
                 if is_demand(row) {
                     let (queue, entered) = (QueueName(row.int(3)), Timestamp(row.int(4)));
                     let start = part[part.partition_point(|start| *start <= entered) - 1];
-                    found.entry((start, queue)).or_default().add(row, within(queue), boundaries[boundaries.len() - 1]);
+                    let account = AccountId(row.int(7) as u32);
+                    found.entry((start, queue, account)).or_default().add(
+                        row,
+                        within(queue, account),
+                        boundaries[boundaries.len() - 1],
+                    );
                 }
             })?;
             Ok(found)
@@ -106,12 +129,41 @@ pub fn demand(
     Ok(all)
 }
 
+fn is_abandoned(row: &dyn Row) -> bool {
+    matches!(exit_of(row.text(2), 0), Some(Exit::AbandonedWaiting | Exit::CustomerLeft))
+}
+
+/// The finished stays that began in a range, the earliest first. Blocking.
+///
+/// # Errors
+/// The database cannot be read, or there are too many.
+pub fn finished_stays(history: &History, tenant: TenantId, range: Range<Timestamp>) -> Result<Vec<FinishedStay>, Error> {
+    let finished = |row: &dyn Row| {
+        let entered = Timestamp(row.int(4));
+        let (until, handled) = match row.time(5) {
+            Some(accepted) => (accepted, Some((SeatId(row.int(8)), Millis(row.optional(6)?)))),
+            None => (row.time(9).filter(|_| is_abandoned(row))?, None),
+        };
+        let account = AccountId(row.int(7) as u32);
+        is_demand(row).then(|| FinishedStay {
+            queue: QueueName(row.int(3)),
+            account,
+            entered,
+            waited: until.since(entered),
+            handled,
+        })
+    };
+    let sql = format!("{STAYS} ORDER BY t.entered_ms LIMIT {PERIODS_MAX}");
+    let rows = history.read(|db| db.all(&sql, params![tenant.0, range.start, range.end], finished))?;
+    if rows.len() >= PERIODS_MAX { Err(too_large(PERIODS_MAX, "stays")) } else { Ok(rows.into_iter().flatten().collect()) }
+}
+
 impl Demand {
     fn add(&mut self, row: &dyn Row, within: Millis, end: Timestamp) {
         self.offered += 1;
         let Some(accepted) = row.time(5) else {
             self.undecided += u64::from(row.text(2).is_empty() && end.since(Timestamp(row.int(4))) <= within);
-            self.abandoned += u64::from(matches!(exit_of(row.text(2), 0), Some(Exit::AbandonedWaiting | Exit::CustomerLeft)));
+            self.abandoned += u64::from(is_abandoned(row));
             return;
         };
         self.answered += 1;

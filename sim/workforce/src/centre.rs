@@ -60,15 +60,58 @@ pub struct Queue {
     pub weight: u16,
     /// The acceptable wait of its service level.
     pub within_ms: i64,
+    /// That of its e-mail, if it has one of its own.
+    pub mail_within_ms: Option<i64>,
     /// Its service level target, in percent.
     pub percent: u8,
 }
 
-/// The demand for people in one queue and interval. AI agents' contacts and outbound ones are left out.
+impl ActivePolicy {
+    /// The queue that has a name, or that replaces the one that had it.
+    pub(crate) fn queue_named(&self, name: &str) -> Option<&Queue> {
+        let named = |name: &str| self.queues.iter().find(|queue| queue.name == name);
+        let heir = self.policy.base().queues.iter().find(|queue| queue.replaces.iter().any(|old| old == name));
+        named(name).or_else(|| named(&heir?.name))
+    }
+
+    /// The queue of a forecast's series, which is called `queue/channel` if the queue has several channels.
+    pub(crate) fn queue_of(&self, series: &str, channel: &str) -> Option<&Queue> {
+        let name = if series.is_empty() { &self.policy.base().default_queue } else { series };
+        self.queue_named(name).or_else(|| self.queue_named(name.rsplit_once('/').filter(|_| !channel.is_empty())?.0))
+    }
+
+    /// How many of a queue's contacts the router gives somebody at once; `None` if they cannot serve it.
+    pub(crate) fn at_once(&self, queue: &Queue, skills: &BTreeMap<String, u8>, units: u16) -> Option<u16> {
+        let rules = self.policy.base().queues.iter().find(|rules| rules.name == queue.name)?;
+        let has = |skill: &str, level: u8| skills.get(skill).is_some_and(|own| *own >= level);
+        let serves = rules.steps.iter().any(|step| step.admits(|skill, level| has(skill, level.0)));
+        let most = if rules.exclusive { 1 } else { rules.per_agent_max.unwrap_or(u16::MAX) };
+        Some((units / queue.weight.max(1)).min(most)).filter(|contacts| serves && *contacts > 0)
+    }
+}
+
+/// One contact's stay in a queue, once it is over. AI agents' contacts and outbound ones are left out.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Contact {
+    /// The queue's name.
+    pub queue: String,
+    /// As in [`Volume::channel`].
+    pub channel: String,
+    /// When it entered the queue.
+    pub entered_ms: i64,
+    /// How long it waited.
+    pub waited_ms: u64,
+    /// Its agent, with their talk and wrap-up time; `None` if the customer left while waiting.
+    pub handled: Option<(PersonId, u64)>,
+}
+
+/// The demand for people in one queue, channel and interval. AI agents' contacts and outbound ones are left out.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Volume {
     /// The queue's name. The active policy may no longer have it.
     pub queue: String,
+    /// `voice`, `email`, or `chat` for every other channel; empty if unknown.
+    pub channel: String,
     /// The start of the interval.
     pub start_ms: i64,
     /// Contacts that entered the queue, including those that are still open.
@@ -141,6 +184,9 @@ pub trait Centre: Send + Sync {
 
     /// The intervals that had contacts. They follow the clock of `zone`, and `interval_s` is whole minutes that divide an hour.
     fn volumes(&self, from_ms: i64, to_ms: i64, interval_s: u32, zone: &TimeZone) -> Result<Recorded<Volume>>;
+
+    /// The contacts that entered a queue in the range.
+    fn contacts(&self, from_ms: i64, to_ms: i64) -> Result<Vec<Contact>>;
 
     /// The signed-in time of present and former human agents, cut to the range. It includes the states that have not ended.
     fn state_periods(&self, from_ms: i64, to_ms: i64) -> Result<Recorded<StatePeriod>>;

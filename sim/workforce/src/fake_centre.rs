@@ -1,6 +1,6 @@
 //! A [`Centre`] for unit tests, whose contents a test sets.
 
-use crate::centre::{ActivePolicy, Centre, Person, PersonId, Queue, Recorded, StatePeriod, Volume};
+use crate::centre::{ActivePolicy, Centre, Contact, Person, PersonId, Queue, Recorded, StatePeriod, Volume};
 use crate::error::{Error, Result};
 use jiff::tz::TimeZone;
 use parking_lot::{Mutex, MutexGuard};
@@ -29,6 +29,7 @@ pub(crate) struct Contents {
     pub(crate) people: Vec<Person>,
     /// At any interval that is no longer than the one asked for.
     pub(crate) volumes: Vec<Volume>,
+    pub(crate) contacts: Vec<Contact>,
     pub(crate) periods: Vec<StatePeriod>,
     pub(crate) live: Vec<StatePeriod>,
     /// The time for which the history is complete.
@@ -52,6 +53,7 @@ impl FakeCentre {
             policy: POLICY.to_owned(),
             people: (1..=people).map(person).collect(),
             volumes: Vec::new(),
+            contacts: Vec::new(),
             periods: Vec::new(),
             live: Vec::new(),
             known: 0..i64::MAX,
@@ -84,7 +86,7 @@ impl Centre for FakeCentre {
         let contents = self.lock();
         let policy = WholePolicy::parse("policy.toml", &contents.policy).expect("a valid policy");
         let names = policy.base().queues.iter().map(|queue| queue.name.clone());
-        let queues = names.map(|name| Queue { name, weight: 1, within_ms: 20_000, percent: 80 }).collect();
+        let queues = names.map(|name| Queue { name, weight: 1, within_ms: 20_000, mail_within_ms: None, percent: 80 }).collect();
         Ok(ActivePolicy {
             text: contents.policy.clone(),
             policy,
@@ -101,8 +103,8 @@ impl Centre for FakeCentre {
         let mut sums = BTreeMap::new();
         for row in self.lock().volumes.iter().filter(|row| (from_ms..to_ms).contains(&row.start_ms)) {
             let start_ms = row.start_ms - (row.start_ms - from_ms) % (i64::from(interval_s) * 1_000);
-            let empty = Volume { queue: row.queue.clone(), start_ms, ..Volume::default() };
-            let sum = sums.entry((start_ms, row.queue.clone())).or_insert(empty);
+            let empty = Volume { queue: row.queue.clone(), channel: row.channel.clone(), start_ms, ..Volume::default() };
+            let sum = sums.entry((start_ms, row.queue.clone(), row.channel.clone())).or_insert(empty);
             sum.offered += row.offered;
             sum.answered += row.answered;
             sum.answered_within += row.answered_within;
@@ -112,6 +114,10 @@ impl Centre for FakeCentre {
             sum.handle_s += row.handle_s;
         }
         Ok(self.recorded(sums.into_values().collect(), from_ms, to_ms))
+    }
+
+    fn contacts(&self, from_ms: i64, to_ms: i64) -> Result<Vec<Contact>> {
+        Ok(self.lock().contacts.iter().filter(|contact| (from_ms..to_ms).contains(&contact.entered_ms)).cloned().collect())
     }
 
     fn state_periods(&self, from_ms: i64, to_ms: i64) -> Result<Recorded<StatePeriod>> {

@@ -104,6 +104,7 @@ pub struct Operation {
     pub has_optional_body: bool,
     request: fn() -> Shape,
     response: fn() -> Shape,
+    job_result: Option<fn() -> Shape>,
     body_bytes_max: usize,
     handler: Handler,
 }
@@ -148,6 +149,7 @@ impl Operation {
             has_optional_body: false,
             request: B::shape,
             response: R::shape,
+            job_result: None,
             body_bytes_max: B::BYTES_MAX,
             handler: Box::new(move |cx, request, body| handler(cx, request, B::read(body)?)?.respond()),
         }
@@ -176,6 +178,11 @@ impl Operation {
     pub(crate) fn query(mut self, name: &'static str, description: &'static str) -> Self {
         self.queries.push((name, description));
         self
+    }
+
+    /// Describes the result of its job, which no other operation returns.
+    pub(crate) fn job_returns<R: Reply>(self) -> Self {
+        Self { job_result: Some(R::shape), ..self }
     }
 
     pub(crate) fn heavy(self) -> Self {
@@ -207,9 +214,14 @@ impl Operation {
         (self.request)()
     }
 
-    /// What it returns.
+    /// What it returns, with the schemas of its job's result.
     pub fn response(&self) -> Shape {
-        (self.response)()
+        let mut shape = (self.response)();
+        if let (Shape::Json { schemas, .. }, Some(Shape::Json { schemas: more, .. })) = (&mut shape, self.job_result.map(|of| of()))
+        {
+            schemas.extend(more);
+        }
+        shape
     }
 
     /// The largest body that it takes.

@@ -29,6 +29,13 @@ pub(crate) struct Shrinkage {
     pub total: f64,
 }
 
+impl Shrinkage {
+    /// The total without the pauses of this share of the work, because an agent model simulates them.
+    pub(crate) fn beside_pauses(&self, share: f64) -> f64 {
+        (1.0 - (1.0 - self.total) * (1.0 - self.pauses * (1.0 - share)) / (1.0 - self.pauses).max(0.01)).clamp(0.0, 0.95)
+    }
+}
+
 impl Stored for Shrinkage {
     const KIND: &'static str = "shrinkage";
     const COUNT_MAX: usize = 1;

@@ -21,6 +21,7 @@ use tidegate_router::http::Problem;
 use tidegate_router::node::NodeHandle;
 use tidegate_router::statistics::WINDOW;
 use tidegate_router::statistics::recent::{Recent, Spells};
+use tidegate_sim::internal::Pauses;
 use tidegate_sim::internal::ahead::{CONTACTS_MAX, History, Kind, Member, Open, QueueState, Snapshot, Spell, Stored};
 use tidegate_workforce::internal::{PersonId, WorkingPeriods};
 
@@ -153,7 +154,7 @@ impl Copied {
         Wanted::new(self.setup.policy.base(), self.real(self.now), self.real(until))
     }
 
-    pub(super) fn snapshot(self, past: &Past, schedule: Option<&WorkingPeriods>) -> Snapshot {
+    pub(super) fn snapshot(self, past: &Past, schedule: Option<&WorkingPeriods>, pauses: Option<Pauses>) -> Snapshot {
         let Self { now, setup, recent, .. } = &self;
         let is_ai = |agent: &&AgentView| agent.skills.iter().any(|(skill, _)| *skill == SkillName::of(AI_SKILL));
         let ai: HashSet<SeatId> = setup.agents.iter().filter(is_ai).map(|agent| agent.seat).collect();
@@ -181,7 +182,8 @@ impl Copied {
         Snapshot {
             now: self.real(*now),
             shifts: past.shifts(setup.policy.base(), self.real(*now), &roster),
-            scheduled: schedule.map(|schedule| self.scheduled(schedule, &roster, &people)),
+            scheduled: schedule.map(|schedule| self.scheduled(schedule, &roster, &people, pauses.is_some())),
+            pauses: schedule.and(pauses),
             observed_ms: now.since(since).0,
             peak_plans_ms: setup.peak_plans_until.iter().map(|(name, until)| (name.clone(), until.since(*now).0)).collect(),
             agents: self.profiles(&people),
@@ -192,8 +194,14 @@ impl Copied {
         }
     }
 
-    /// Everybody's working periods in the next hour.
-    fn scheduled(&self, schedule: &WorkingPeriods, roster: &[(SeatId, AgentProfile)], ready: &[&AgentView]) -> Vec<Member> {
+    /// Everybody's working periods in the next hour. With `models_pauses`, the simulation pauses agents itself.
+    fn scheduled(
+        &self,
+        schedule: &WorkingPeriods,
+        roster: &[(SeatId, AgentProfile)],
+        ready: &[&AgentView],
+        models_pauses: bool,
+    ) -> Vec<Member> {
         let now_ms = self.real(self.now).0.cast_signed();
         let ready: HashMap<SeatId, usize> = ready.iter().map(|agent| agent.seat).zip(0..).collect();
         let signed_in = self.setup.seats.iter().filter(|seat| seat.presence != Presence::SignedOut);
@@ -203,6 +211,7 @@ impl Copied {
             let index = ready.get(seat).copied();
             let attendance = match index {
                 Some(_) => Attendance::Ready,
+                None if signed_in.contains(seat) && models_pauses => Attendance::Pausing,
                 None if signed_in.contains(seat) => Attendance::Away,
                 None => Attendance::SignedOut,
             };

@@ -18,7 +18,7 @@ use tidegate_model::{TenantId, Timestamp};
 use tidegate_router::http::{Forecaster, Problem, WhatIf, WhatIfError};
 use tidegate_router::node::NodeHandle;
 use tidegate_sim::internal::ahead::{self, ForecastError, HORIZON_MS, LiveCampaign, Proposal, Question, Snapshot, Traffic};
-use tidegate_workforce::internal::{WorkingPeriods, working_periods};
+use tidegate_workforce::internal::{WorkingPeriods, scheduled_pauses, working_periods};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 /// About a tenth of a core that another thread wants. The lowest priority would starve a forecast when it is needed most.
@@ -89,7 +89,8 @@ impl Sources {
             // On Linux this affects the calling thread only.
             let _unchanged = rustix::process::setpriority_process(None, NICE);
             let past = self.cache.past(tenant, copy.wanted(&self.cache));
-            let snapshot = copy.snapshot(&past, self.schedule(tenant).as_ref());
+            let pauses = scheduled_pauses(&self.workforce.reading(tenant)).ok().flatten();
+            let snapshot = copy.snapshot(&past, self.schedule(tenant).as_ref(), pauses);
             let result = work(snapshot, &|| !sender.is_closed() && Instant::now() < until);
             drop(permit);
             let _caller_gone = sender.send(result);

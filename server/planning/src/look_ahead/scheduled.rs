@@ -14,6 +14,8 @@ pub(super) enum Attendance {
     Ready,
     /// Signed in, but paused or not responding.
     Away,
+    /// The same, where the simulation has a model of such pauses.
+    Pausing,
     SignedOut,
 }
 
@@ -31,6 +33,7 @@ pub(super) fn works_ms(attendance: Attendance, scheduled: &[(i64, i64)]) -> Vec<
         // A break is a pause, so somebody who is signed out after their shift has begun is not on one.
         Attendance::SignedOut if !past.is_empty() => coming.clear(),
         _ if due_since.is_none_or(|from| from >= -GRACE_MS) => {}
+        Attendance::Pausing => {}
         // Others will pause unplanned too, so this one is not counted before their next period.
         Attendance::Away => coming = coming.split_off(1),
         Attendance::SignedOut => coming.clear(),
@@ -73,5 +76,6 @@ mod tests {
         assert_eq!(works(SignedOut, &[(-240, -10), (20, 120)]), [], "a no-show during their break");
         assert_eq!(works(Away, &[(-240, -10), (20, 120)]), [(20, 60)]);
         assert_eq!(works(Away, &[]), []);
+        assert_eq!(works(Attendance::Pausing, &[(-30, 10), (25, 120)]), [(0, 10), (25, 60)], "pauses do not count twice");
     }
 }

@@ -1,11 +1,14 @@
 //! The [`Centre`] of a node's tenant: its policy and people from the routing state, and its past from the history.
 
 use jiff::tz::TimeZone;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::Range;
+use tidegate_core::internal::desk_mail;
 use tidegate_core::{Tenant, payload};
 use tidegate_handler::internal::text;
-use tidegate_history::internal::{AgentPeriod, agent_periods, complete_since, demand, in_use_since, recent_stays, traffic_scope};
+use tidegate_history::internal::{
+    AgentPeriod, agent_periods, complete_since, demand, finished_stays, in_use_since, recent_stays, traffic_scope,
+};
 use tidegate_history::{History, Interval, Labels, boundaries};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::name::{Level, symbol};
@@ -15,7 +18,7 @@ use tidegate_model::port::{Ingress, PortError};
 use tidegate_model::{AccountId, Millis, QueueName, ReasonName, SeatId, TenantId, Timestamp};
 use tidegate_router::node::Cells;
 use tidegate_workforce::internal::{ActivePolicy, AgentState, Centre, Error, ErrorKind, Person, PersonId, Queue, Recorded, Result};
-use tidegate_workforce::internal::{StatePeriod, Volume};
+use tidegate_workforce::internal::{Contact, StatePeriod, Volume};
 use tokio::runtime::Handle;
 
 const DAY: Millis = Millis(86_400_000);
@@ -79,6 +82,16 @@ fn too_long() -> Error {
 
 fn target(desk: &Desk, queue: QueueName) -> Target {
     desk.queues.iter().find(|own| QueueName::of(&own.name) == queue).map(|own| own.target).unwrap_or_default()
+}
+
+/// The channel of an account, as a plan tells channels apart; empty for a task and for an account that is unknown.
+fn channel(kinds: &BTreeMap<AccountId, String>, account: AccountId) -> &'static str {
+    match kinds.get(&account).map(String::as_str) {
+        Some("voice") => "voice",
+        Some("email") => "email",
+        Some("task") | None => "",
+        Some(_) => "chat",
+    }
 }
 
 /// The zone of the default queue's opening hours, or else of the first ones. A parsed policy keeps only offsets.
@@ -227,6 +240,7 @@ impl Centre for NodeCentre {
         let weights: HashMap<AccountId, u64> = accounts.iter().map(|one| (one.account, one.weight.max(1).into())).collect();
         // A plan can do without the history here.
         let stays = recent_stays(&self.history, self.tenant).unwrap_or_default();
+        let mail_targets = desk_mail(&file).targets;
         let queue = |name: &String| {
             let own = QueueName::of(name);
             let mut mix: Vec<AccountId> = stays.iter().filter(|(queue, _)| *queue == own).map(|(_, account)| *account).collect();
@@ -236,7 +250,8 @@ impl Centre for NodeCentre {
             let mut mix: Vec<u64> = mix.iter().filter_map(|account| weights.get(account)).copied().collect();
             mix.sort_unstable();
             let (median, Target { within, percent }) = (mix.get(mix.len() / 2).copied().unwrap_or(1), target(&desk, own));
-            Queue { name: name.clone(), weight: median as u16, within_ms: within.0.cast_signed(), percent }
+            let mail_within_ms = mail_targets.get(&own).map(|within| within.0.cast_signed());
+            Queue { name: name.clone(), weight: median as u16, within_ms: within.0.cast_signed(), mail_within_ms, percent }
         };
         let queues = policy.base().queues.iter().map(|one| queue(&one.name)).collect();
         let on = plans.into_iter().filter(|(_, until)| now < *until).map(|(name, until)| (name, until.0.cast_signed()));
@@ -256,8 +271,8 @@ impl Centre for NodeCentre {
         let (from, interval) = (timestamp(from_ms), Some(Interval::Minutes((interval_s / 60) as i8)));
         let Range { start, end } = self.recorded(from, timestamp(to_ms))?;
         // Before its first contact, the tenant was not in use.
-        let first = traffic_scope(&self.history, self.tenant).map_err(unreadable)?.since;
-        let (start, mut starts) = (first.unwrap_or(end).clamp(start, end), vec![from]);
+        let scope = traffic_scope(&self.history, self.tenant).map_err(unreadable)?;
+        let (start, mut starts) = (scope.since.unwrap_or(end).clamp(start, end), vec![from]);
         while let Some(last) = starts.last().copied().filter(|last| *last < end) {
             let until = end.min(last + Millis(DAYS_AT_ONCE * DAY.0));
             let part = boundaries(last, until, interval, zone).map_err(unreadable)?;
@@ -265,21 +280,52 @@ impl Centre for NodeCentre {
             starts.extend(&part[1..part.len() - usize::from(until < end)]);
         }
         let (desk, skipped) = (self.desk(), starts.partition_point(|at| *at <= start).saturating_sub(1));
-        let found =
-            demand(&self.history, self.tenant, &starts[skipped..], |queue| target(&desk, queue).within).map_err(unreadable)?;
+        let policy = self.query(Tenant::policy_hash)?.and_then(|hash| self.policy_text(hash));
+        let mail_targets = policy.map(|text| desk_mail(&text).targets).unwrap_or_default();
+        let within = |queue, account| {
+            let of_mail = mail_targets.get(&queue).filter(|_| channel(&scope.channels, account) == "email");
+            of_mail.copied().unwrap_or_else(|| target(&desk, queue).within)
+        };
         let names = self.names(&desk)?;
-        let rows = found.into_iter().map(|((start, queue), counts)| Volume {
-            queue: names.text(queue.0),
-            start_ms: start.0.cast_signed(),
-            offered: counts.offered,
-            answered: counts.answered,
-            answered_within: counts.answered_within,
-            undecided: counts.undecided,
-            abandoned: counts.abandoned,
-            handled: counts.handled,
-            handle_s: counts.handle_time.0 as f64 / 1_000.0,
+        let mut rows = BTreeMap::new();
+        for ((start, queue, account), counts) in
+            demand(&self.history, self.tenant, &starts[skipped..], within).map_err(unreadable)?
+        {
+            let channel = channel(&scope.channels, account);
+            let row = rows.entry((start, queue, channel)).or_insert_with(|| Volume {
+                queue: names.text(queue.0),
+                channel: channel.to_owned(),
+                start_ms: start.0.cast_signed(),
+                ..Volume::default()
+            });
+            row.offered += counts.offered;
+            row.answered += counts.answered;
+            row.answered_within += counts.answered_within;
+            row.undecided += counts.undecided;
+            row.abandoned += counts.abandoned;
+            row.handled += counts.handled;
+            row.handle_s += counts.handle_time.0 as f64 / 1_000.0;
+        }
+        Ok(Recorded { rows: rows.into_values().collect(), from_ms: start.0.cast_signed(), until_ms: end.0.cast_signed() })
+    }
+
+    fn contacts(&self, from_ms: i64, to_ms: i64) -> Result<Vec<Contact>> {
+        let range = self.recorded(timestamp(from_ms), timestamp(to_ms))?;
+        let stays = finished_stays(&self.history, self.tenant, range).map_err(unreadable)?;
+        let channels = traffic_scope(&self.history, self.tenant).map_err(unreadable)?.channels;
+        let names = self.names(&self.desk())?;
+        let seats: BTreeSet<SeatId> = stays.iter().filter_map(|stay| Some(stay.handled?.0)).collect();
+        let people: BTreeMap<SeatId, PersonId> = self.query(move |machine| {
+            seats.into_iter().map(|seat| (seat, person_id(seat, machine.seat_access(seat).removals))).collect()
+        })?;
+        let contacts = stays.into_iter().map(|stay| Contact {
+            queue: names.text(stay.queue.0),
+            channel: channel(&channels, stay.account).to_owned(),
+            entered_ms: stay.entered.0.cast_signed(),
+            waited_ms: stay.waited.0,
+            handled: stay.handled.map(|(seat, time)| (people[&seat].clone(), time.0)),
         });
-        Ok(Recorded { rows: rows.collect(), from_ms: start.0.cast_signed(), until_ms: end.0.cast_signed() })
+        Ok(contacts.collect())
     }
 
     fn state_periods(&self, from_ms: i64, to_ms: i64) -> Result<Recorded<StatePeriod>> {

@@ -243,7 +243,11 @@ impl Tally<'_> {
         }
         let reach = shifts.iter().fold(day.clone(), |reach, shift| reach.start.min(shift.start_ms)..reach.end.max(shift.end_ms));
         let history = self.cx.centre()?.state_periods(reach.start, reach.end.min(self.cx.now_ms))?;
-        let known = history.from_ms..history.until_ms.min(self.cx.now_ms);
+        // Nobody could follow a week before it was published.
+        let own = weeks.iter().filter(|week| (week.start_ms..week.end_ms).contains(&day.start));
+        let since_ms = own.filter_map(|week| week.first_published_ms).fold(history.from_ms, i64::max);
+        let until_ms = history.until_ms.min(self.cx.now_ms);
+        let known = since_ms.min(until_ms)..until_ms;
         let past = day.start..day.end.min(self.cx.now_ms);
 
         let mut by_person = BTreeMap::<&PersonId, (Vec<&Shift>, Vec<&StatePeriod>)>::new();

@@ -1,6 +1,6 @@
 //! [`Today`]: the published schedule, and a copy of it with the volumes and the need that are now expected.
 
-use super::reforecast::{Evidence, Update};
+use super::reforecast::Evidence;
 use crate::centre::{ActivePolicy, PersonId, Recorded, Volume};
 use crate::context::Context;
 use crate::error::{Error, Result, Text, text};
@@ -13,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use tidegate_model::policy::{Queue, Step};
 use tidegate_sim::erlang::{self, Formula, Patience, ServiceLevelKind, Target};
+use tidegate_sim::internal::{Counted, Level};
 use utoipa::ToSchema;
 
 /// Nothing is proposed for sooner than this, because agents must hear of it first.
@@ -130,6 +131,23 @@ impl Published {
         self.interval(self.now_ms)..self.intervals().end
     }
 
+    /// The multiplier on the forecast of a remaining interval. The present one includes the contacts that have come.
+    fn reforecast(&self, interval: usize, evidence: &Evidence, level: &Level, actual: &Recorded<Volume>) -> f64 {
+        let end_ms = self.start_ms(interval + 1);
+        let ahead = level.ahead((self.start_ms(interval).max(self.now_ms).midpoint(end_ms) - self.now_ms) as f64 / 1e3).mean;
+        let so_far = evidence.intervals.get(interval - self.intervals().start).filter(|so_far| so_far.expected > 0.0);
+        so_far.map_or(ahead, |so_far| {
+            let known = self.known_share(interval, actual);
+            known * so_far.came / so_far.expected + (1.0 - known) * ahead
+        })
+    }
+
+    /// The part of an interval that the history knows.
+    fn known_share(&self, interval: usize, actual: &Recorded<Volume>) -> f64 {
+        let known_ms = actual.until_ms.min(self.start_ms(interval + 1)) - actual.from_ms.max(self.start_ms(interval));
+        known_ms.max(0) as f64 / self.interval_ms() as f64
+    }
+
     /// Whether the policy has this peak plan, and the schedule has people for the queues that it diverts to. AI agents are not people.
     pub(super) fn can_simulate(&self, name: &str) -> bool {
         let is_served = |to: &String| {
@@ -172,7 +190,7 @@ pub(super) struct Today {
     pub(super) expected: Schedule,
     /// Under the queues' present names.
     pub(super) actual: Recorded<Volume>,
-    pub(super) queues: BTreeMap<String, (Evidence, Update)>,
+    pub(super) queues: BTreeMap<String, (Evidence, Level)>,
     /// Agents who should be on the queues but are signed out, with the end of their shift.
     pub(super) missing: BTreeMap<PersonId, i64>,
 }
@@ -187,14 +205,16 @@ impl Today {
 
         let mut expected = published.schedule.clone();
         for (queue, name) in expected.demand.queues.iter_mut().zip(published.queue_names()) {
-            let (_, update) = queues[&name];
-            let volume = assumptions.percent.map_or(update.volume, |percent| f64::from(percent) / 100.0);
+            let (evidence, level) = &queues[&name];
             let remaining = published.remaining();
-            for (offered, aht_s) in queue.offered.iter_mut().zip(&mut queue.aht_s).take(remaining.end).skip(remaining.start) {
-                *offered *= volume;
-                *aht_s *= update.handle_time;
+            let intervals = queue.offered.iter_mut().zip(&mut queue.aht_s).enumerate().take(remaining.end).skip(remaining.start);
+            for (interval, (offered, aht_s)) in intervals {
+                let reforecast = || published.reforecast(interval, evidence, level, &actual);
+                *offered *= assumptions.percent.map_or_else(reforecast, |percent| f64::from(percent) / 100.0);
+                *aht_s *= evidence.handle_time();
             }
-            queue.day_cv = queue.day_cv.min(update.volume_cv);
+            let next = level.ahead(0.0);
+            queue.day_cv = if next.mean > 0.0 { (next.variance.sqrt() / next.mean).min(0.5) } else { 0.0 };
         }
         for interval in published.remaining() {
             let (before, after) = (need(&published.schedule, interval), need(&expected, interval));
@@ -221,31 +241,45 @@ pub(super) fn offered(demand: &Demand, interval: usize) -> f64 {
     demand.queues.iter().filter_map(|queue| queue.offered.get(interval)).sum()
 }
 
-/// Each forecast queue's evidence from the time that the history knows, and its update.
-fn updates(published: &Published, actual: &Recorded<Volume>) -> BTreeMap<String, (Evidence, Update)> {
-    let mut queues: BTreeMap<String, (Evidence, f64)> = BTreeMap::new();
-    let mut handle_times: BTreeMap<(String, usize), f64> = BTreeMap::new();
+/// Each forecast queue's evidence from the time that the history knows, and its level.
+fn updates(published: &Published, actual: &Recorded<Volume>) -> BTreeMap<String, (Evidence, Level)> {
+    let first = published.intervals().start;
+    let so_far = first..published.remaining().start + 1;
+    let mut queues: BTreeMap<String, (Evidence, [f64; 2])> = BTreeMap::new();
+    let mut handle_times: BTreeMap<(String, usize), Vec<(&str, f64)>> = BTreeMap::new();
     for (queue, name) in published.schedule.demand.queues.iter().zip(published.queue_names()) {
-        let (evidence, day_cv) = queues.entry(name.clone()).or_default();
-        *day_cv = day_cv.max(queue.day_cv);
-        for interval in published.intervals() {
+        let (evidence, variation) = queues.entry(name.clone()).or_default();
+        *variation = [variation[0].max(queue.day_cv), variation[1].max(queue.interval_cv)];
+        evidence.intervals.resize(so_far.len(), Counted::default());
+        for interval in so_far.clone() {
             let (Some(offered), Some(aht_s)) = (queue.offered.get(interval), queue.aht_s.get(interval)) else { continue };
-            let known_ms = actual.until_ms.min(published.start_ms(interval + 1)) - actual.from_ms.max(published.start_ms(interval));
-            let expected = offered * known_ms.max(0) as f64 / published.interval_ms() as f64;
-            evidence.expected += expected;
-            evidence.extra_variance += (expected * queue.interval_cv) * (expected * queue.interval_cv);
-            handle_times.extend((known_ms > 0).then(|| ((name.clone(), interval), *aht_s)));
+            let known = published.known_share(interval, actual);
+            evidence.intervals[interval - first].expected += offered * known;
+            if known > 0.0 {
+                handle_times.entry((name.clone(), interval)).or_default().push((&queue.channel, *aht_s));
+            }
         }
     }
     for row in &actual.rows {
-        let Some(aht_s) = handle_times.get(&(row.queue.clone(), published.interval(row.start_ms))) else { continue };
-        let (offered, handled) = (row.offered as f64, row.handled as f64);
-        let seen = Evidence { offered, handled, handle_s: row.handle_s, expected_handle_s: handled * aht_s, ..Evidence::default() };
-        queues.entry(row.queue.clone()).or_default().0.add(&seen);
+        let interval = published.interval(row.start_ms);
+        let Some(by_channel) = handle_times.get(&(row.queue.clone(), interval)) else { continue };
+        let (_, aht_s) = by_channel.iter().find(|(channel, _)| *channel == row.channel).unwrap_or(&by_channel[0]);
+        let evidence = &mut queues.entry(row.queue.clone()).or_default().0;
+        evidence.intervals[interval - first].came += row.offered as f64;
+        evidence.handled += row.handled as f64;
+        evidence.handle_s += row.handle_s;
+        evidence.expected_handle_s += row.handled as f64 * aht_s;
     }
+    let period_s = f64::from(published.schedule.demand.interval_s);
+    // All queues together can show an unusual day before any one of them does.
     let mut all = Evidence::default();
     queues.values().for_each(|(evidence, _)| all.add(evidence));
-    queues.into_iter().map(|(name, (evidence, day_cv))| (name, (evidence, evidence.update(day_cv, &all)))).collect()
+    let together = Level::of_forecast(0.0, 0.0, &all.intervals, period_s);
+    let least_cv = if together.is_unusual() { (together.now() - 1.0).abs() } else { 0.0 };
+    let level = |evidence: &Evidence, [day_cv, interval_cv]: [f64; 2]| {
+        Level::of_forecast(day_cv.max(least_cv), interval_cv, &evidence.intervals, period_s)
+    };
+    queues.into_iter().map(|(name, (evidence, variation))| (name, (evidence.clone(), level(&evidence, variation)))).collect()
 }
 
 /// The agents that an interval would need as one pool, by Erlang's formula. Only the ratio of two such numbers is used, so that the

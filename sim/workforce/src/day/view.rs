@@ -185,15 +185,16 @@ impl Traffic {
         let Today { published, actual, .. } = today;
         let mut seen = Evidence::default();
         today.queues.iter().filter(|(name, _)| counts(name)).for_each(|(_, (evidence, _))| seen.add(evidence));
+        let so_far = seen.total();
         let remaining = |schedule: &Schedule| -> f64 {
             let queues = schedule.demand.queues.iter().zip(published.queue_names()).filter(|(_, name)| counts(name));
             queues.flat_map(|(queue, _)| published.remaining().filter_map(|interval| queue.offered.get(interval))).sum()
         };
         let is_known = actual.until_ms > actual.from_ms;
         Self {
-            offered: is_known.then_some(seen.offered),
-            forecast: is_known.then_some(seen.expected),
-            deviation: ratio(seen.offered - seen.expected, seen.expected),
+            offered: is_known.then_some(so_far.came),
+            forecast: is_known.then_some(so_far.expected),
+            deviation: ratio(so_far.came - so_far.expected, so_far.expected),
             service_level: sum(actual.rows.iter().filter(|row| counts(&row.queue))).1,
             aht_s: ratio(seen.handle_s, seen.handled),
             forecast_aht_s: ratio(seen.expected_handle_s, seen.handled),

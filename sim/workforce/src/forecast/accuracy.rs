@@ -4,7 +4,7 @@ use super::data::{self, Data, newest_first};
 use super::doubts::repeated_hour;
 use super::node::history_file;
 use super::reading::{Read, Reading, read};
-use super::shared::Volumes;
+use super::shared::{Descriptions, Volumes};
 use super::{Forecast, load, number_of, rounded, weighted};
 use crate::context::Context;
 use crate::error::{Error, Result, text};
@@ -172,8 +172,12 @@ fn actuals(cx: &Context, forecast: &Forecast, id: Option<&str>) -> Result<(Read,
     let (rules, end) = (zone("/zone", &forecast.zone)?, forecast.first.plus(forecast.days.into()));
     let interval_s =
         [3_600, 1_800, 900, 300, 60].into_iter().find(|step_s| forecast.interval_s().is_multiple_of(*step_s)).unwrap_or(60);
-    let Some(file) = history_file(&**centre, forecast.first, end, interval_s, &rules)? else { return Ok((Read::default(), None)) };
-    let read = read("history.csv", file.into(), &Reading::in_zone(&forecast.zone), &|| false)?;
+    // A forecast without channels is of whole queues.
+    let by_channel = forecast.queues.iter().any(|queue| !queue.channel.is_empty()).then(Descriptions::new);
+    let Some(file) = history_file(&**centre, (forecast.first, end), interval_s, &rules, by_channel.as_ref())? else {
+        return Ok((Read::default(), None));
+    };
+    let read = read("history.csv", file.into(), &Reading::in_zone(&forecast.zone), 1, &|| false)?;
     if let Some(problem) = read.problems.last() {
         return Err(Error::refused(problem.clone()));
     }
@@ -186,7 +190,17 @@ fn compare(cx: &Context, request: &Request) -> Result<Compared> {
     let (actual, source) = actuals(cx, &forecast, request.query("data"))?;
     let mut queues: Vec<Cells> = Vec::new();
     for (own, base) in forecast.queues.iter().zip(&forecast.base.volumes) {
-        let found = actual.queues.iter().find(|(series, _)| series.id == own.name);
+        // A series has its channel in its name only while its queue has several.
+        let full = |name: &str, channel: &str| format!("{}/{channel}", name.strip_suffix(&format!("/{channel}")).unwrap_or(name));
+        let is_own = |id: &String| {
+            let channel = actual.descriptions.get(id).map_or("", |described| &described.channel);
+            if channel.is_empty() || own.channel.is_empty() {
+                *id == own.name
+            } else {
+                full(id, channel) == full(&own.name, &own.channel)
+            }
+        };
+        let found = actual.queues.iter().find(|(series, _)| is_own(&series.id));
         queues.push(found.map(|(series, handled)| cells(&forecast, own, base, series, handled)).transpose()?.unwrap_or_default());
     }
     let of_chosen = || chosen.iter().map(|at| &queues[*at]);

@@ -1,8 +1,9 @@
 //! The Data step: history files that a planner drops or a node supplies, and how each was understood.
 
 use super::doubts::repeated_hour;
-use super::node::history_file;
-use super::reading::{Read, Reading, Remedy, read};
+use super::node::{call_log, history_file};
+use super::reading::{Read, Reading, Remedy, UnknownValues, read};
+use super::shared::{KEPT_DAYS, describe_log};
 use super::{day_of, rounded, weighted};
 use crate::command::{Command, file_name};
 use crate::context::Context;
@@ -16,6 +17,7 @@ use serde::{Deserialize, Serialize};
 use std::io::Read as _;
 use std::sync::Arc;
 use tidegate_handler::internal::{Change, Stored, Versioned};
+use tidegate_plan::internal::FITTED_DAYS;
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::run::Crew;
 use utoipa::ToSchema;
@@ -84,6 +86,8 @@ pub(super) struct Found {
     format: Option<String>,
     columns: Vec<Column>,
     remedies: Vec<Remedy>,
+    /// Null unless the file is refused for them.
+    unknown_values: Option<UnknownValues>,
     /// Empty if the file is refused.
     queues: Vec<Queue>,
     first: Option<Day>,
@@ -214,7 +218,12 @@ fn bytes_of(cx: &Context, id: &str) -> Result<Arc<[u8]>> {
 
 /// The queues of a file, which must be readable.
 pub(super) fn history(cx: &Context, data: &Versioned<Data>, is_cancelled: &dyn Fn() -> bool) -> Result<Read> {
-    let read = read(&data.value.name, bytes_of(cx, &data.key)?, &data.value.reading, is_cancelled)?;
+    read_keeping(cx, data, KEPT_DAYS, is_cancelled)
+}
+
+/// The same, with so many of a call log's latest days.
+pub(super) fn read_keeping(cx: &Context, data: &Versioned<Data>, days: usize, is_cancelled: &dyn Fn() -> bool) -> Result<Read> {
+    let read = read(&data.value.name, bytes_of(cx, &data.key)?, &data.value.reading, days, is_cancelled)?;
     if read.problems.is_empty() {
         return Ok(read);
     }
@@ -228,7 +237,7 @@ impl Data {
     /// Reads the file, and keeps what was found.
     fn examine(&mut self, bytes: Arc<[u8]>, progress: &Progress) -> Result<()> {
         progress.stage(text!("Reading the file", "正在读取文件"));
-        let read = read(&self.name, bytes, &self.reading, &|| progress.stopped())?;
+        let read = read(&self.name, bytes, &self.reading, 1, &|| progress.stopped())?;
         let all_days = || read.queues.iter().flat_map(|(series, _)| series.days.keys().copied());
         let (first, last) = (all_days().min(), all_days().max());
         let charted = first.zip(last).into_iter().flat_map(|(first, last)| first.0.max(last.0 + 1 - CHART_DAYS_MAX)..=last.0);
@@ -254,6 +263,7 @@ impl Data {
                 .map(|of| Column { header: of.header, name: of.name, role: of.role, unit_ms: of.unit_ms, examples: of.examples })
                 .collect(),
             remedies: read.remedies,
+            unknown_values: read.unknown,
             queues,
             first: first.map(day_of),
             last: last.map(day_of),
@@ -342,13 +352,15 @@ fn take_history(cx: &Context, _: &Request, body: HistoryRequest) -> Result<Job> 
     cx.spawn(TOPIC, move |cx: &Context, progress: &Progress| {
         progress.stage(text!("Counting contacts", "正在统计会话"));
         let today = Day::of(cx.now_ms, &rules);
-        let file =
-            history_file(cx.centre()?, today.plus(-7 * i32::from(weeks)), today, minutes * 60, &rules)?.ok_or_else(|| {
-                Error::refused(text!(
-                    "No contact asked for an agent in the {weeks} weeks before today; drop an export from another system instead",
-                    "今天之前的 {weeks} 周内没有会话请求人工；请改为上传其他系统导出的文件"
-                ))
-            })?;
+        let (log, channels) = call_log(cx.centre()?, today.plus(-(FITTED_DAYS as i32)), today, &rules)?;
+        let described = describe_log(&log, &channels, true, progress).map_err(super::backtest::refused)?;
+        let days = (today.plus(-7 * i32::from(weeks)), today);
+        let file = history_file(cx.centre()?, days, minutes * 60, &rules, Some(&described))?.ok_or_else(|| {
+            Error::refused(text!(
+                "No contact asked for an agent in the {weeks} weeks before today; drop an export from another system instead",
+                "今天之前的 {weeks} 周内没有会话请求人工；请改为上传其他系统导出的文件"
+            ))
+        })?;
         let name = format!("history-{}.csv", today.plus(-1));
         if file.len() <= PLAIN_BYTES_MAX {
             return add(cx, progress, name, file, &body.zone, true);

@@ -5,6 +5,7 @@ use super::shared::Volumes;
 use crate::error::{Error, Result, text};
 use crate::time::{Day, local, zone};
 use serde::{Deserialize, Serialize};
+use tidegate_plan::internal::Work;
 use utoipa::ToSchema;
 
 /// Expected contacts in consecutive intervals.
@@ -24,6 +25,9 @@ pub(crate) struct QueueDemand {
     pub(crate) name: String,
     /// Empty if unknown.
     pub(crate) channel: String,
+    #[serde(default)]
+    #[schema(value_type = Object)]
+    pub(crate) work: Work,
     /// 0 while closed.
     pub(crate) offered: Vec<f64>,
     /// Above 0, also while closed.
@@ -85,6 +89,7 @@ impl Forecast {
             Ok(QueueDemand {
                 name: name.clone(),
                 channel: channel.clone(),
+                work: queue.work.clone(),
                 offered,
                 aht_s,
                 day_cv: *day_cv,

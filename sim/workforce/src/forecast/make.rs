@@ -3,9 +3,9 @@
 use super::data::{self, Data, Made, texts};
 use super::events::{self, EVENTS_FILE};
 use super::holidays::with_names;
-use super::shared::{Forecasted, Queues, Volumes, add_holidays, irregular_days, judged};
+use super::shared::{Forecasted, Queues, Volumes, add_holidays, describe_log, irregular_days, judged, level_notes};
 use super::versions::{self, Backtest, Base, Spread};
-use super::{day_of, number_of, option, rounded};
+use super::{backtest, day_of, number_of, option, own, rounded};
 use crate::context::Context;
 use crate::error::{Error, Result, Text, check_name, text};
 use crate::jobs::{Job, Progress};
@@ -25,9 +25,9 @@ use utoipa::ToSchema;
 
 /// Whole weeks, so that FTE are not biased, and always with one from Monday to Sunday.
 const USUAL_DAYS: u16 = 14;
-const DAYS_MAX: u16 = 92;
+pub(super) const DAYS_MAX: u16 = 92;
 /// Queues × days × intervals a day.
-const INTERVALS_MAX: usize = 40_000;
+pub(super) const INTERVALS_MAX: usize = 40_000;
 /// How long after its history a forecast may begin.
 const LEAD_DAYS_MAX: i32 = 366;
 /// The command's defaults.
@@ -60,6 +60,9 @@ struct Wanted {
     /// By default all that have enough history.
     #[serde(default)]
     queues: Vec<String>,
+    /// Whether the file is itself the forecast, to be taken as it is. `first`, `days` and `queues` then do not apply.
+    #[serde(default)]
+    is_own: bool,
 }
 
 fn create(cx: &Context, _: &Request, wanted: Wanted) -> Result<Job> {
@@ -86,9 +89,10 @@ fn create(cx: &Context, _: &Request, wanted: Wanted) -> Result<Job> {
         check_name("/name", name, versions::NAME_CHARS_MAX)?;
     }
     cx.spawn("forecast", move |cx: &Context, progress: &Progress| {
-        let base = make(cx, progress, &data, &wanted.queues, first, days)?;
+        let base =
+            if wanted.is_own { own::take(cx, progress, &data)? } else { make(cx, progress, &data, &wanted.queues, first, days)? };
         progress.check()?;
-        let name = wanted.name.unwrap_or_else(|| format!("{first} – {}", first.plus(i32::from(days) - 1)));
+        let name = wanted.name.unwrap_or_else(|| format!("{} – {}", base.first, base.first.plus(i32::from(base.days) - 1)));
         Ok(Made { id: versions::add(cx, name, &base)? })
     })
 }
@@ -107,6 +111,7 @@ impl Prepared {
             let ahead = first..=DayNumber(first.0 + i64::from(days) - 1);
             let mut notes = add_holidays(calendar, &mut events, queues.iter().map(|(series, _)| series), ahead, language);
             notes.extend(irregular_days(queues.iter_mut().map(|(series, _)| series), &events, first, false, language));
+            notes.extend(queues.iter().flat_map(|(series, _)| level_notes(series, &events, first, language)));
             (queues, events, notes)
         };
         // The notes name the command's option.
@@ -147,8 +152,8 @@ fn make(cx: &Context, progress: &Progress, data: &Versioned<Data>, names: &[Stri
     };
     let Some(interval_s) = queues.first().map(|(series, _)| series.step_s) else {
         return Err(Error::refused(text!(
-            "No queue has eight complete days with contacts before {first}. Add history, or count missing rows as no contacts in the Data step",
-            "{first} 之前没有技能组具备八个有来量的完整日。请补充历史数据，或在“数据”步骤中把缺少的行按无来量计"
+            "No queue has eight complete days with contacts before {first}. Add history, or count missing rows as no contacts in the Data step. If the file is a forecast already, use it as one",
+            "{first} 之前没有技能组具备八个有来量的完整日。请补充历史数据，或在“数据”步骤中把缺少的行按无来量计。若该文件本身就是预测，请直接用作预测"
         )));
     };
     if !short.is_empty() {
@@ -176,6 +181,10 @@ fn make(cx: &Context, progress: &Progress, data: &Versioned<Data>, names: &[Stri
     }
     let samples = if sizes().any(|size| size > FULLY_SAMPLED_MAX) { SAMPLES / 5 } else { SAMPLES };
 
+    if let Some(log) = &read.log {
+        progress.stage(text!("Fitting the agents", "正在拟合坐席行为"));
+        read.descriptions = describe_log(log, &read.log_channels, data.value.reading.chat, progress).map_err(backtest::refused)?;
+    }
     progress.stage(text!("Forecasting", "正在预测"));
     let streams = Streams::seeded(SEED);
     let (mut volumes, mut spreads, mut unseen) = (Vec::new(), Vec::new(), BTreeSet::new());
@@ -199,7 +208,7 @@ fn make(cx: &Context, progress: &Progress, data: &Versioned<Data>, names: &[Stri
             judged: judged(series, |day| day < begin, BACKTEST_WEEKS, &events, None, &streams),
         };
         unseen.extend(forecast.unseen_events(&events));
-        volumes.push(Volumes::of(&forecast, &read.channels));
+        volumes.push(Volumes::of(&forecast, &read.descriptions));
         spreads.push(spread(&forecast));
     }
     notes.extend(unseen.into_iter().map(|name| {

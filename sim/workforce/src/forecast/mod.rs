@@ -4,14 +4,18 @@
 //! [`make`] forecasts it and stores a version ([`versions`]). [`shared`] is the part that the commands run too.
 
 mod accuracy;
+mod backtest;
+mod bounded;
 mod data;
 mod demand;
+mod describe;
 mod doubts;
 mod events;
 mod holidays;
 mod make;
 mod node;
 mod overrides;
+mod own;
 mod reading;
 pub mod shared;
 mod staffing;
@@ -21,7 +25,7 @@ mod view;
 
 pub(crate) use demand::{Demand, QueueDemand};
 pub(crate) use targets::{Targets, targets};
-pub(crate) use versions::{Forecast, load};
+pub(crate) use versions::{Forecast, load, load_described};
 
 use crate::operation::Operation;
 use crate::time::Day;
@@ -37,6 +41,7 @@ pub(crate) fn operations() -> Vec<Operation> {
         versions::operations(),
         view::operations(),
         accuracy::operations(),
+        backtest::operations(),
         targets::operations(),
         staffing::operations(),
     ];

@@ -1,14 +1,26 @@
-//! A node's own history as an interval file.
+//! A node's own history as an interval file, and as a call log.
 
-use super::shared::{Counts, interval_file};
-use crate::centre::Centre;
+use super::shared::{Counts, Descriptions, interval_file};
+use crate::centre::{AgentState, Centre};
 use crate::error::{Error, Result};
 use crate::time::Day;
+use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use tidegate_exchange::Channel;
+use tidegate_sim::calibrate::read::Sink;
+use tidegate_sim::calibrate::{At, Ended, History, Observed, Service, Standing};
 
 /// The whole intervals of the days from `first` to before `end` that the node knows. `None` if they had no contacts.
-pub(super) fn history_file(centre: &dyn Centre, first: Day, end: Day, interval_s: u32, zone: &TimeZone) -> Result<Option<Vec<u8>>> {
+///
+/// With `descriptions`, which are by [`series_name`], each channel of a queue has its own rows.
+pub(super) fn history_file(
+    centre: &dyn Centre,
+    (first, end): (Day, Day),
+    interval_s: u32,
+    zone: &TimeZone,
+    descriptions: Option<&Descriptions>,
+) -> Result<Option<Vec<u8>>> {
     let known = centre.volumes(first.start_ms(zone), end.start_ms(zone), interval_s, zone)?;
     let step_ms = i64::from(interval_s) * 1_000;
     let mut intervals = Vec::new();
@@ -16,12 +28,53 @@ pub(super) fn history_file(centre: &dyn Centre, first: Day, end: Day, interval_s
         let all = (day.start_ms(zone)..day.plus(1).start_ms(zone)).step_by(step_ms as usize).map(|start| (start, start + step_ms));
         intervals.extend(all.filter(|(start_ms, end_ms)| known.from_ms <= *start_ms && *end_ms <= known.until_ms));
     }
-    let mut queues: BTreeMap<String, BTreeMap<i64, Counts>> = BTreeMap::new();
+    let mut queues: BTreeMap<(String, String), BTreeMap<i64, Counts>> = BTreeMap::new();
     for row in known.rows {
         if row.offered > 0 && intervals.binary_search_by_key(&row.start_ms, |(start_ms, _)| *start_ms).is_ok() {
-            let counts = Counts { offered: row.offered, handled: row.handled, handle_s: (row.handled > 0).then_some(row.handle_s) };
-            queues.entry(row.queue).or_default().insert(row.start_ms, counts);
+            let channel = if descriptions.is_some() { row.channel } else { String::new() };
+            let counts = queues.entry((row.queue, channel)).or_default().entry(row.start_ms).or_default();
+            counts.offered += row.offered;
+            counts.handled += row.handled;
+            counts.handle_s = (counts.handled > 0).then(|| counts.handle_s.unwrap_or(0.0) + row.handle_s);
         }
     }
-    (!queues.is_empty()).then(|| interval_file(&intervals, &queues, zone).map_err(Error::internal)).transpose()
+    let work = |queue: &str, channel: &str| Some(&descriptions?.get(&series_name(queue, channel))?.work);
+    (!queues.is_empty()).then(|| interval_file(&intervals, &queues, work, zone).map_err(Error::internal)).transpose()
+}
+
+fn series_name(queue: &str, channel: &str) -> String {
+    format!("{queue}/{channel}")
+}
+
+/// The contacts and agent states of the days from `first` to before `end`, on the local clock, with the channel of each class.
+pub(super) fn call_log(centre: &dyn Centre, first: Day, end: Day, zone: &TimeZone) -> Result<(History, BTreeMap<String, Channel>)> {
+    let local = |ms: i64| At(ms + 1_000 * i64::from(zone.to_offset(Timestamp::from_millisecond(ms).unwrap_or_default()).seconds()));
+    let mut log = History::default();
+    let mut classes = BTreeSet::new();
+    // A day at a time, because each reading is bounded.
+    for day in (0..first.days_until(end)).map(|days| first.plus(days)) {
+        let (from_ms, to_ms) = (day.start_ms(zone), day.plus(1).start_ms(zone));
+        let contacts = centre.contacts(from_ms, to_ms)?;
+        let periods = if contacts.is_empty() { Vec::new() } else { centre.state_periods(from_ms, to_ms)?.rows };
+        for period in periods.iter().filter(|period| !matches!(period.state, AgentState::Paused | AgentState::NotResponding)) {
+            let agent = log.names().agent(&period.person.0).map_err(Error::internal)?;
+            log.available(agent, Service { from: local(period.from_ms), until: local(period.until_ms) });
+        }
+        for contact in contacts {
+            let name = series_name(&contact.queue, &contact.channel);
+            let Ok(class) = log.names().class(&name) else { continue };
+            classes.insert((name, Channel::of(&contact.channel).unwrap_or(Channel::Chat)));
+            let asked = local(contact.entered_ms);
+            let waited_ms = contact.waited_ms;
+            let service =
+                |(_, handle_ms): &(_, u64)| Service { from: asked.later(waited_ms), until: asked.later(waited_ms + handle_ms) };
+            let ended = match &contact.handled {
+                Some(handled) => Ended::Served { waited_ms, service: Some(service(handled)) },
+                None => Ended::Abandoned { waited_ms },
+            };
+            let agent = contact.handled.map(|(person, _)| log.names().agent(&person.0)).transpose().map_err(Error::internal)?;
+            log.take(Observed { class, asked, ended, agent, customer: None, standing: Standing::Unknown });
+        }
+    }
+    Ok((log, classes.into_iter().collect()))
 }

@@ -1,32 +1,27 @@
 //! Reads a history file as `tidegate forecast` does, with the options that a planner chose on the page.
 
+use super::bounded::{Bounded, Clocked, Extent};
 use super::doubts::{doubts, markup, stray_end};
 use super::option;
-use super::shared::{Channels, INVALID_SHARE_MAX, Input, Queues, contact_series, interval_series, keep_live, kind_of};
+use super::shared::{Descriptions, INVALID_SHARE_MAX, Input, Queues, contact_series, interval_series, keep_live, kind_of};
 use crate::error::{Error, Language, Result, Text, text};
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::Cursor;
 use std::str::FromStr;
 use std::sync::Arc;
 use tidegate_exchange::dialect::Dialect;
-use tidegate_exchange::history::History;
-use tidegate_exchange::intake::{self, ReadError, Refusal};
-use tidegate_exchange::internal::{Column, columns, preview};
-use tidegate_exchange::moment::{Hour, Zone};
+use tidegate_exchange::intake::{self, ReadError};
+use tidegate_exchange::internal::{Column, channels, columns, preview};
+use tidegate_exchange::moment::Hour;
 use tidegate_exchange::problem::{Fault, Problem};
-use tidegate_exchange::row::{IntervalRow, Label};
 use tidegate_exchange::table::{Options, Source, Understood};
-use tidegate_exchange::{ContactHistory, Kind, calls, intervals, remedies};
+use tidegate_exchange::{Channel, ContactHistory, Kind, calls, intervals, remedies};
 use tidegate_sim::calibrate::read::{self as log, Limits, Mapping};
-use tidegate_sim::calibrate::{ClassId, DayNumber, Names, Observed};
-use tidegate_sim::forecast::series::MAX_DAYS;
+use tidegate_sim::calibrate::{self, DayNumber};
+use tidegate_sim::internal::Latest;
 use utoipa::ToSchema;
 
-const QUEUES_MAX: usize = 200;
-const QUEUE_NAME_BYTES_MAX: usize = 200;
-/// Queues × days from the first to the last × intervals a day. Gaps are filled, so memory grows with this and not with the rows.
-const CELLS_MAX: i64 = 5_000_000;
 const FAULTS_LISTED: usize = 10;
 const LIST_MAX: usize = 200;
 const VALUE_BYTES_MAX: usize = 500;
@@ -70,6 +65,22 @@ pub(super) struct Reading {
     /// Whether an interval without a row had no contacts.
     #[serde(default)]
     sparse: bool,
+    /// What cell values stand for, such as `Direction:Inc=inbound`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    values: Vec<String>,
+    /// Whether a call log's contacts are chats, of which an agent may have several.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) chat: bool,
+}
+
+/// Values that decide what is counted, and that only the planner can explain.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = WorkforceUnknownValues)]
+pub(super) struct UnknownValues {
+    column: String,
+    values: Vec<String>,
+    /// What each can mean.
+    meanings: Vec<String>,
 }
 
 /// Options with which a refused file can be read.
@@ -92,7 +103,12 @@ pub(super) struct Read {
     pub(super) understood: Option<Understood>,
     pub(super) input: Input,
     pub(super) queues: Queues,
-    pub(super) channels: Channels,
+    /// Of an interval file.
+    pub(super) descriptions: Descriptions,
+    /// The latest days of a call log, and the channel of each of its queues that has one.
+    pub(super) log: Option<calibrate::History>,
+    pub(super) log_channels: BTreeMap<String, Channel>,
+    pub(super) unknown: Option<UnknownValues>,
     pub(super) problems: Vec<Text>,
     /// What may be a mistake in a file that was accepted.
     pub(super) doubts: Vec<Text>,
@@ -113,6 +129,11 @@ impl Reading {
 
     /// The options of `tidegate forecast`.
     pub(super) fn args(&self) -> Vec<String> {
+        self.staff_args().into_iter().chain(self.sparse.then(|| "--sparse".to_owned())).collect()
+    }
+
+    /// Those of them that `tidegate staff` and `tidegate backtest` have too.
+    pub(super) fn staff_args(&self) -> Vec<String> {
         let joined = |list: &[String]| (!list.is_empty()).then(|| list.join(","));
         let single = [
             ("zone", Some(self.zone.clone())),
@@ -130,7 +151,8 @@ impl Reading {
         let mut args: Vec<String> = single.into_iter().filter_map(|(flag, value)| Some(option(flag, value?))).flatten().collect();
         args.extend(self.filters.iter().flat_map(|filter| option("where", filter)));
         args.extend(self.skip_bad.then(|| "--skip-bad".to_owned()));
-        args.extend(self.sparse.then(|| "--sparse".to_owned()));
+        args.extend(self.values.iter().flat_map(|value| option("value", value)));
+        args.extend(self.chat.then(|| "--chat".to_owned()));
         args
     }
 
@@ -142,6 +164,7 @@ impl Reading {
             ("columns", &self.columns[..]),
             ("map", &self.map[..]),
             ("filters", &self.filters[..]),
+            ("values", &self.values[..]),
             ("sheet", self.sheet.as_slice()),
         ];
         for (field, list) in lists {
@@ -187,6 +210,12 @@ impl Reading {
         for filter in &self.filters {
             options.filters.extend(parsed("filters", Some(filter))?);
         }
+        for value in &self.values {
+            options.values.extend(parsed("values", Some(value))?);
+        }
+        options.asks = true;
+        options.skips_bad = self.skip_bad;
+        options.chat = self.chat;
         for pair in &self.map {
             let pair = pair.split_once('=').map(|(name, column)| (name.trim().to_owned(), column.trim().to_owned()));
             let pair = pair.filter(|(name, column)| !name.is_empty() && !column.is_empty());
@@ -215,11 +244,18 @@ impl Reading {
     }
 }
 
-/// Reads a file. What is wrong with the file is among the result's problems; only wrong options are an error.
-pub(super) fn read(name: &str, bytes: Arc<[u8]>, reading: &Reading, is_cancelled: &dyn Fn() -> bool) -> Result<Read> {
+/// Reads a file. What is wrong with the file is among the result's problems; only wrong options are an error. Of a call log,
+/// the latest `kept_days` are kept whole.
+pub(super) fn read(
+    name: &str,
+    bytes: Arc<[u8]>,
+    reading: &Reading,
+    kept_days: usize,
+    is_cancelled: &dyn Fn() -> bool,
+) -> Result<Read> {
     let (intake, options) = reading.options()?;
     let source = Source::new(Cursor::new(Arc::clone(&bytes)), name);
-    let mut reader = Reader { source, reading, intake, options, is_cancelled, read: Read::default() };
+    let mut reader = Reader { source, reading, intake, options, kept_days, is_cancelled, read: Read::default() };
     if let Err(error) = reader.whole() {
         if let ReadError::Fault(fault) = &error {
             reader.suggest(fault);
@@ -269,6 +305,7 @@ struct Reader<'a> {
     reading: &'a Reading,
     intake: intake::Reading,
     options: Options,
+    kept_days: usize,
     is_cancelled: &'a dyn Fn() -> bool,
     read: Read,
 }
@@ -280,7 +317,11 @@ impl Reader<'_> {
     }
 
     fn suggest(&mut self, fault: &Fault) {
-        let mut ways = remedies(fault, &mut self.source, &self.intake, &self.options).ways;
+        let found = remedies(fault, &mut self.source, &self.intake, &self.options);
+        let meanings = found.meanings.iter().map(ToString::to_string).collect();
+        self.read.unknown =
+            (!found.values.is_empty()).then(|| UnknownValues { column: fault.field.clone(), values: found.values, meanings });
+        let mut ways = found.ways;
         if fault.problem == Problem::Ambiguous {
             ways.extend(["both", "first"].map(|hour| vec![("hour", hour.to_owned())]));
         }
@@ -317,7 +358,10 @@ impl Reader<'_> {
             None => {
                 let repeated = sink.history.ambiguous.iter().filter(|(_, seen)| seen.first && seen.second && seen.contacts);
                 self.read.repeated_hours = repeated.map(|(day, _)| *day).collect();
-                (self.read.queues, self.read.channels) = interval_series(sink.history.history, &mut self.read.input);
+                match interval_series(sink.history.history, &mut self.read.input, Language::English) {
+                    Ok(series) => (self.read.queues, self.read.descriptions) = series,
+                    Err(problem) => self.read.problems.push(text!("{problem}", "描述工作的列取值无效：{problem}")),
+                }
             }
         }
         Ok(())
@@ -341,10 +385,11 @@ impl Reader<'_> {
         let mut options = self.options.clone();
         (options.map, options.only_workload, options.wall_clock) = (Vec::new(), false, false);
         let extent = Extent { a_day: 86_400 / i64::from(interval_s), ..Extent::default() };
-        let mut sink = Bounded { history, extent, is_cancelled: self.is_cancelled };
+        let mut sink = Bounded { history: Latest::new(history, self.kept_days), extent, is_cancelled: self.is_cancelled };
         let limits = Limits { findings: FAULTS_LISTED, ..Limits::default() };
         let (report, understood) = calls::read(&mut self.source, &options, &mapping, &zone, limits, &mut sink)?;
         self.read.understood = Some(understood.clone());
+        self.read.log_channels = channels(&understood).iter().cloned().collect();
         self.read.input.add_calls(self.source.file().to_owned(), &report, understood);
         if sink.extent.is_exceeded() {
             self.read.problems.push(sink.extent.refusal());
@@ -358,118 +403,10 @@ impl Reader<'_> {
             };
             self.refuse_rows(report.rejected, report.contacts, report.findings.iter().filter(|one| !one.used).map(told));
         } else {
-            self.read.queues = contact_series(sink.history, &mut self.read.input);
+            let (history, log) = sink.history.into_parts();
+            self.read.queues = contact_series(history, &mut self.read.input);
+            self.read.log = Some(log);
         }
         Ok(())
-    }
-}
-
-/// How large a history has grown. `Q` tells queues apart.
-struct Extent<Q> {
-    queues: BTreeSet<Q>,
-    days: Option<(i64, i64)>,
-    /// Intervals a day.
-    a_day: i64,
-    has_long_name: bool,
-}
-
-impl<Q> Default for Extent<Q> {
-    fn default() -> Self {
-        Self { queues: BTreeSet::new(), days: None, a_day: 1, has_long_name: false }
-    }
-}
-
-impl<Q: Ord> Extent<Q> {
-    fn add(&mut self, queue: Q, day: i64) {
-        self.queues.insert(queue);
-        self.days = Some(self.days.map_or((day, day), |(first, last)| (first.min(day), last.max(day))));
-    }
-
-    fn day_count(&self) -> i64 {
-        self.days.map_or(0, |(first, last)| last - first + 1)
-    }
-
-    fn is_exceeded(&self) -> bool {
-        let (queues, days) = (self.queues.len(), self.day_count());
-        self.has_long_name || queues > QUEUES_MAX || days > MAX_DAYS as i64 || queues as i64 * days * self.a_day > CELLS_MAX
-    }
-
-    fn refusal(&self) -> Text {
-        let (queues, days) = (self.queues.len(), self.day_count());
-        if self.has_long_name || queues > QUEUES_MAX {
-            return text!(
-                "A history has at most {QUEUES_MAX} queues, with names of at most {QUEUE_NAME_BYTES_MAX} bytes; check the queue column",
-                "历史数据最多 {QUEUES_MAX} 个技能组，名称不超过 {QUEUE_NAME_BYTES_MAX} 字节；请检查技能组列"
-            );
-        }
-        text!(
-            "{queues} queue(s) over {days} days are more than {CELLS_MAX} intervals or {MAX_DAYS} days; check the dates, or use fewer rows",
-            "{queues} 个技能组跨 {days} 天，超过 {CELLS_MAX} 个时段或 {MAX_DAYS} 天；请检查日期，或减少数据"
-        )
-    }
-}
-
-/// A history that takes no more once it is too large or the job is cancelled.
-struct Bounded<'a, H, Q> {
-    history: H,
-    extent: Extent<Q>,
-    is_cancelled: &'a dyn Fn() -> bool,
-}
-
-/// A history that notices the hours that its clock showed twice.
-#[derive(Default)]
-struct Clocked {
-    history: History,
-    zone: Option<Zone>,
-    ambiguous: BTreeMap<DayNumber, Seen>,
-}
-
-/// What a file has of one repeated hour.
-#[derive(Default)]
-struct Seen {
-    first: bool,
-    second: bool,
-    contacts: bool,
-}
-
-impl intake::Sink for Clocked {
-    fn take(&mut self, row: &IntervalRow) -> Result<(), Refusal> {
-        let local_s = row.start.local_s();
-        let shows_again = |by_s: i64| self.zone.as_ref().is_some_and(|zone| zone.at(row.start.utc_s + by_s).local_s() == local_s);
-        let (is_first, is_second) = (shows_again(3_600), shows_again(-3_600));
-        if is_first || is_second {
-            let seen = self.ambiguous.entry(DayNumber(local_s.div_euclid(86_400))).or_default();
-            seen.first |= is_first;
-            seen.second |= is_second;
-            seen.contacts |= row.demand().is_some_and(|contacts| contacts.as_f64() > 0.0);
-        }
-        intake::Sink::take(&mut self.history, row)
-    }
-}
-
-impl intake::Sink for Bounded<'_, Clocked, (String, String)> {
-    fn take(&mut self, row: &IntervalRow) -> Result<(), Refusal> {
-        let (queue, channel) = (row.queue(), row.label(Label::Channel));
-        self.extent.has_long_name |= queue.len() + channel.len() > QUEUE_NAME_BYTES_MAX;
-        self.extent.a_day = self.extent.a_day.max(86_400 / i64::from(row.interval_s.max(1)));
-        self.extent.add((queue.to_owned(), channel.to_owned()), row.start.local_s().div_euclid(86_400));
-        if self.extent.is_exceeded() || (self.is_cancelled)() {
-            return Err(Refusal::Stop(std::io::ErrorKind::Interrupted.into()));
-        }
-        intake::Sink::take(&mut self.history, row)
-    }
-}
-
-impl log::Sink for Bounded<'_, ContactHistory, ClassId> {
-    fn names(&mut self) -> &mut Names {
-        self.history.names()
-    }
-
-    fn take(&mut self, contact: Observed) {
-        if contact.asked_for_agent() && !self.extent.is_exceeded() && !(self.is_cancelled)() {
-            self.extent.has_long_name |= self.history.names().class_name(contact.class).len() > QUEUE_NAME_BYTES_MAX;
-            self.extent.add(contact.class, contact.asked.day().0);
-            log::Sink::take(&mut self.history, contact);
-        }
     }
 }

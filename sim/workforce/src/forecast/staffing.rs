@@ -1,8 +1,8 @@
 //! The Staffing step: a forecast's file goes through the reader and the calculation of `tidegate staff`.
 
 use super::demand::no_aht;
-use super::shared::{Input, View, channel_of, staff_intervals, staff_refusal, xlsx};
-use super::targets::measured_shrinkage;
+use super::describe::QueueWork;
+use super::shared::{Input, View, channel_of, margin_notes, pool_notes, staff_intervals, staff_refusal, xlsx};
 use super::versions::FORECAST_FILE;
 use super::{Forecast, Targets, load, number_of, option};
 use crate::command::Command;
@@ -10,16 +10,18 @@ use crate::context::Context;
 use crate::error::{Error, Language, Result, Text, text};
 use crate::jobs::{Job, Progress};
 use crate::operation::{Operation, Request, post};
+use crate::shrinkage;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io::Cursor;
 use tidegate_exchange::intake::Reading;
-use tidegate_exchange::row::{IntervalRow, Label};
+use tidegate_exchange::row::IntervalRow;
 use tidegate_exchange::table::{Options, Source};
 use tidegate_exchange::{Channel, intervals};
-use tidegate_plan::staff::{Method, StaffError, Staffed, StaffedInterval, Total, staff};
+use tidegate_plan::internal::staff_described;
+use tidegate_plan::staff::{Method, StaffError, Staffed, StaffedInterval, Total};
 use utoipa::ToSchema;
 
 const REPLICATIONS_MIN: u32 = 12;
@@ -66,6 +68,10 @@ struct Staffing {
     methods: Vec<Totals>,
     /// Where the figures may mislead.
     warnings: Vec<String>,
+    /// On which terms the queues were staffed, and how sure the result is.
+    notes: Vec<String>,
+    /// What the history and the policy say of each queue, before the targets' entries.
+    queues: Vec<QueueWork>,
     starts_ms: Vec<i64>,
     /// Agents at work, in all queues.
     agents: Vec<u32>,
@@ -123,8 +129,8 @@ impl Totals {
     }
 }
 
-/// The forecast, once the request is known to fit it.
-fn checked(cx: &Context, request: &Request, wanted: &mut Wanted) -> Result<Forecast> {
+/// The forecast, once the request is known to fit it, and what was known of its queues before the request.
+fn checked(cx: &Context, request: &Request, wanted: &mut Wanted) -> Result<(Forecast, Vec<QueueWork>)> {
     wanted.targets.check()?;
     if wanted.replications.is_some_and(|count| !(REPLICATIONS_MIN..=REPLICATIONS_MAX).contains(&count)) {
         let text = text!(
@@ -133,23 +139,30 @@ fn checked(cx: &Context, request: &Request, wanted: &mut Wanted) -> Result<Forec
         );
         return Err(Error::invalid("/replications", text));
     }
-    wanted.targets.shrinkage = wanted.targets.shrinkage.or(measured_shrinkage(cx)?);
-    let forecast = load(cx, request.param("id"))?;
+    let mut forecast = load(cx, request.param("id"))?;
+    forecast.describe_by_policy(cx)?;
+    let known = forecast.queues.iter().map(QueueWork::of).collect();
+    forecast.describe(&wanted.targets.queues);
     let chosen = forecast.chosen(wanted.queue.as_deref()).map_err(|error| Error::invalid("/queue", error.text))?;
     if let Some(at) = chosen.into_iter().find(|at| forecast.queues[*at].lacks_aht()) {
         return Err(no_aht(&forecast.queues[at].name));
     }
-    Ok(forecast)
+    let paused = forecast.paused_share(wanted.queue.as_deref());
+    let measured = shrinkage::adopted(&cx.store)?.map(|measured| measured.beside_pauses(paused));
+    wanted.targets.shrinkage = wanted.targets.shrinkage.or(measured);
+    Ok((forecast, known))
 }
 
 fn estimate(cx: &Context, request: &Request, mut wanted: Wanted) -> Result<Staffing> {
-    let forecast = checked(cx, request, &mut wanted)?;
-    calculate(cx, &forecast, &wanted, false, &cx.crew())
+    let (forecast, queues) = checked(cx, request, &mut wanted)?;
+    Ok(Staffing { queues, ..calculate(cx, &forecast, &wanted, false, &cx.crew())? })
 }
 
 fn simulate(cx: &Context, request: &Request, mut wanted: Wanted) -> Result<Job> {
-    let forecast = checked(cx, request, &mut wanted)?;
-    cx.spawn("staffing", move |cx: &Context, progress: &Progress| calculate(cx, &forecast, &wanted, true, progress))
+    let (forecast, queues) = checked(cx, request, &mut wanted)?;
+    cx.spawn("staffing", move |cx: &Context, progress: &Progress| {
+        Ok(Staffing { queues, ..calculate(cx, &forecast, &wanted, true, progress)? })
+    })
 }
 
 fn refused(error: StaffError) -> Error {
@@ -194,16 +207,17 @@ fn calculate(
     input.add_intervals(FORECAST_FILE.to_owned(), &account, understood);
     rows.retain(|row| wanted.queue.as_ref().is_none_or(|name| name == row.queue()));
     // Every row has a volume, so only concurrent calls are refused.
-    let intervals = staff_intervals(&rows, &options, false, &mut input, cx.language).map_err(|_| {
+    let (intervals, work) = staff_intervals(&rows, &options, false, &mut input, cx.language).map_err(|_| {
         let text = text!(
             "Calls cannot overlap; choose a chat queue, or one contact at a time",
             "电话不能并发；请选择在线会话技能组，或将并发会话数设为 1"
         );
         Error::invalid("/targets/concurrency", text)
     })?;
-    let staffed = staff(&intervals, &options, crew).map_err(refused)?;
+    let (staffed, pools) = staff_described(&intervals, &work, &options, crew).map_err(refused)?;
+    let notes = pool_notes(&pools, cx.language);
 
-    let workbook = wanted.workbook.then(|| xlsx(&View::new(&staffed, &input, Vec::new(), cx.language)));
+    let workbook = wanted.workbook.then(|| xlsx(&View::new(&staffed, &input, notes.clone(), cx.language)));
     let totals = [
         (Method::ErlangC, Some(staffed.totals.erlang_c)),
         (Method::ErlangA, staffed.totals.erlang_a),
@@ -214,7 +228,9 @@ fn calculate(
         shrinkage: options.shrinkage.unwrap_or(0.0),
         total: Totals::new(staffed.method, staffed.total()),
         methods: totals.into_iter().filter_map(|(method, total)| Some(Totals::new(method, total?))).collect(),
-        warnings: warnings(&staffed, &rows).map(|warning| cx.say(warning)).collect(),
+        warnings: warnings(&staffed, forecast, wanted).map(|warning| cx.say(warning)).collect(),
+        notes: [notes, margin_notes(&staffed, cx.language)].concat(),
+        queues: Vec::new(),
         starts_ms: Vec::new(),
         agents: Vec::new(),
         scheduled: Vec::new(),
@@ -228,10 +244,12 @@ fn calculate(
     Ok(staffing)
 }
 
-fn warnings(staffed: &Staffed, rows: &[IntervalRow]) -> impl Iterator<Item = Text> {
+fn warnings(staffed: &Staffed, forecast: &Forecast, wanted: &Wanted) -> impl Iterator<Item = Text> {
     let unsettled = staffed.simulation.map_or(0, |simulation| simulation.unsettled_intervals);
-    let is_not_voice =
-        |row: &IntervalRow| channel_of(row.queue(), row.label(Label::Channel)).is_some_and(|of| of != Channel::Voice);
+    let mut queues = forecast.queues.iter().filter(|queue| wanted.queue.as_ref().is_none_or(|name| *name == queue.name));
+    let has_single_chats = queues.any(|queue| {
+        channel_of(&queue.name, &queue.channel) == Some(Channel::Chat) && queue.work.chats_at_once.is_none() && !queue.work.can_wait
+    });
     let all = [
         (
             unsettled > 0,
@@ -241,17 +259,17 @@ fn warnings(staffed: &Staffed, rows: &[IntervalRow]) -> impl Iterator<Item = Tex
             ),
         ),
         (
-            rows.iter().any(|row| row.interval_s > 3_600),
+            staffed.intervals.iter().any(|interval| interval.interval_s > 3_600),
             text!(
                 "Intervals are longer than an hour, so peaks within them are understaffed.",
                 "时段长于一小时，因此时段内的高峰会人手不足。"
             ),
         ),
         (
-            staffed.options.concurrency.is_none_or(|chats| chats == 1) && rows.iter().any(is_not_voice),
+            has_single_chats && wanted.targets.concurrency.is_none(),
             text!(
-                "Chats and e-mail are staffed like calls. For chats, choose their queue and set the chats at once.",
-                "在线会话和邮件按电话的方式计算。对于在线会话，请选择其技能组并设置并发会话数。"
+                "Chats are staffed one at a time, like calls. Enter the chats at once under Queues.",
+                "在线会话按电话的方式逐个计算。请在“技能组”中填写并发会话数。"
             ),
         ),
     ];

@@ -1,5 +1,6 @@
 //! The service targets and assumptions of the Staffing step. The saved ones are the defaults of a new schedule.
 
+use super::describe::QueueWork;
 use super::option;
 use crate::context::Context;
 use crate::error::{Error, Result, text};
@@ -31,7 +32,7 @@ pub(crate) struct Targets {
     /// It needs a patience.
     pub(crate) max_abandonment: Option<f64>,
     pub(crate) max_occupancy: Option<f64>,
-    /// The mean wait until a customer abandons. Without it nobody does.
+    /// The mean wait until a customer abandons. By default that of the history; without either, nobody does.
     pub(crate) patience_s: Option<f64>,
     /// The share of scheduled time off the queues. By default the measured one, or else 0.
     pub(crate) shrinkage: Option<f64>,
@@ -42,6 +43,9 @@ pub(crate) struct Targets {
     /// Paid hours a week of a full-time agent.
     pub(crate) fte_hours: f64,
     pub(crate) hourly_cost: Option<f64>,
+    /// What differs for single queues.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) queues: Vec<QueueWork>,
 }
 
 impl Default for Targets {
@@ -58,6 +62,7 @@ impl Default for Targets {
             pool: true,
             fte_hours: 40.0,
             hourly_cost: None,
+            queues: Vec::new(),
         }
     }
 }
@@ -135,7 +140,7 @@ impl Targets {
                 text!("An abandonment target needs a patience", "放弃率目标需要填写客户耐心"),
             ));
         }
-        Ok(())
+        QueueWork::check(&self.queues)
     }
 
     /// The options of the calculation, and those of `tidegate staff` that give them.

@@ -20,6 +20,7 @@ pub(crate) fn sample(cx: &Context, zone: &str, first: Day, days: u16, queues: &[
 fn store(cx: &Context, zone: &str, first: Day, days: u16, queues: &[(&str, f64)], half_hours: std::ops::Range<usize>) -> Forecast {
     let even = |contacts: f64| vec![vec![contacts; half_hours.len()]; days.into()];
     let volumes = |(name, contacts): &(&str, f64)| Volumes {
+        work: Default::default(),
         name: (*name).to_owned(),
         channel: String::new(),
         interval_s: 1_800,

@@ -171,6 +171,14 @@ pub(crate) fn load(cx: &Context, id: &str) -> Result<Forecast> {
     Ok(Forecast { id, name, zone, first, days, queues, version, base })
 }
 
+/// As [`load`], with all that a node's policy and the saved targets say of each queue's work.
+pub(crate) fn load_described(cx: &Context, id: &str) -> Result<Forecast> {
+    let mut forecast = load(cx, id)?;
+    forecast.describe_by_policy(cx)?;
+    forecast.describe(&super::targets(cx)?.queues);
+    Ok(forecast)
+}
+
 fn summary(cx: &Context, name: String, base: &Base, overrides: &[Override], parent: Option<String>) -> Result<Summary> {
     let queues = applied(&base.volumes, base.first, overrides)?;
     Ok(Summary {
@@ -227,7 +235,7 @@ fn list(cx: &Context, _: &Request) -> Result<List> {
 }
 
 fn download(cx: &Context, request: &Request) -> Result<File> {
-    Ok(File::csv(FORECAST_FILE, load(cx, request.param("id"))?.csv()?))
+    Ok(File::csv(FORECAST_FILE, load_described(cx, request.param("id"))?.csv()?))
 }
 
 fn download_events(cx: &Context, request: &Request) -> Result<File> {

@@ -6,7 +6,11 @@ use crate::error::{Error, Result, text};
 use crate::time::Day;
 use serde::{Deserialize, Serialize};
 use tidegate_plan::{Planner, internal};
-use tidegate_sim::run::{Crew, DemandReport, IntervalReport};
+use tidegate_sim::calibrate::stats::mean_and_variance;
+use tidegate_sim::floor::Replication;
+use tidegate_sim::output::student::t_quantile;
+use tidegate_sim::report::Counts;
+use tidegate_sim::run::{Crew, DemandReport, IntervalReport, Part};
 use utoipa::ToSchema;
 
 /// Simulated service. Shares run from 0 to 1, and are null where no contact came.
@@ -35,6 +39,8 @@ pub(crate) struct Evaluation {
     /// The service level target.
     pub target: f64,
     pub replications: u64,
+    /// The range that holds the total service level nine times in ten: its lower and its upper limit.
+    pub service_level_interval: Option<Vec<f64>>,
 }
 
 /// The service of one day.
@@ -51,6 +57,9 @@ pub(crate) struct DayService {
 pub(crate) struct QueueService {
     pub queue: String,
     pub service: Service,
+    /// Its own service level target.
+    pub target: f64,
+    pub within_s: f64,
     /// Its service level in each interval.
     #[serde(skip)]
     pub levels: Vec<Option<f64>>,
@@ -79,9 +88,16 @@ pub(crate) fn evaluate(schedule: &Schedule, scope: &Scope, crew: &dyn Crew) -> R
     let start_ms = |interval: &IntervalReport| model.origin_ms + (interval.from_s * 1e3).round() as i64;
     let day = |interval: &IntervalReport| Day::of(start_ms(interval), &zone);
     let days = report.intervals.chunk_by(|a, b| day(a) == day(b)).map(|of| DayService { day: day(&of[0]), service: sum(of) });
-    let queues = schedule.demand.queues.iter().zip(&report.demands).zip(part.by_demand()).map(|((queue, report), sums)| {
+    let queues = schedule.demand.queues.iter().zip(&report.demands).zip(part.by_demand());
+    let queues = queues.zip(&schedule.routes).map(|(((queue, report), sums), route)| {
         let levels = sums.intervals.iter().map(|sums| sums.served_within.ratio(1.0).mean).collect();
-        QueueService { queue: queue.name.clone(), service: of_demand(report), levels }
+        QueueService {
+            queue: queue.name.clone(),
+            service: of_demand(report),
+            target: route.service_level,
+            within_s: route.within_s,
+            levels,
+        }
     });
     let intervals = report.intervals.chunks(1).map(|one| IntervalService { start_ms: start_ms(&one[0]), service: sum(one) });
     Ok(Evaluation {
@@ -90,9 +106,23 @@ pub(crate) fn evaluate(schedule: &Schedule, scope: &Scope, crew: &dyn Crew) -> R
         queues: queues.collect(),
         intervals: intervals.collect(),
         interval_s: schedule.demand.interval_s,
-        target: schedule.targets.service_level,
+        target: schedule.target().0,
+        service_level_interval: interval(schedule, &part),
         replications: scored.replications,
     })
+}
+
+/// How the replications differ, and how far off the agent model was on the days that it was fitted to.
+fn interval(schedule: &Schedule, part: &Part) -> Option<Vec<f64>> {
+    let level = |row: &Replication| {
+        let sum = |of: fn(&Counts) -> u64| row.demands.iter().map(|demand| of(&demand.counts)).sum::<u64>() as f64;
+        Some(sum(|counts| counts.served_within) / sum(|counts| counts.offered)).filter(|level| level.is_finite())
+    };
+    let (mean, variance, count) = mean_and_variance(part.rows().iter().filter_map(level));
+    let count = Some(count as f64).filter(|count| *count >= 2.0)?;
+    let of_chance = t_quantile(0.95, count - 1.0) * (variance * (1.0 + 1.0 / count)).sqrt();
+    let of_model = schedule.agent_model().map_or([0.0; 2], |agents| agents.margins(mean, schedule.targets.within_s));
+    Some(vec![(mean - libm::hypot(of_chance, of_model[0])).max(0.0), (mean + libm::hypot(of_chance, of_model[1])).min(1.0)])
 }
 
 fn of_demand(report: &DemandReport) -> Service {

@@ -23,11 +23,13 @@ mod solve;
 mod tests;
 mod types;
 mod view;
+mod work;
 
 pub(crate) use coverage::coverage;
 pub(crate) use evaluate::{Evaluation, Service, evaluate};
 pub(crate) use leave::{grant_leave, leave_between, revoke_leave};
 pub(crate) use publish::amend;
+pub use records::scheduled_pauses;
 pub(crate) use records::{PublishedWeek, current, published, published_between, published_shifts};
 pub(crate) use routes::operations;
 pub(crate) use rules::{Breach, BreachView, breaches, break_window, new_breaches};

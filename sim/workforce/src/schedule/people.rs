@@ -1,47 +1,69 @@
 //! Who can be scheduled and how contacts reach them: a node's agents and policy, or the local planner's own list.
 
 use super::types::{Member, Route, Schedule};
-use crate::centre::{ActivePolicy, Centre, PersonId, Queue};
+use crate::centre::{Centre, PersonId, Queue};
 use crate::context::Context;
-use crate::error::{Result, text};
+use crate::error::{Error, Result, text};
 use std::collections::{BTreeMap, BTreeSet};
+use tidegate_exchange::Channel;
+use tidegate_plan::internal::Work;
 
 const UNITS_MAX: u16 = 64;
 
 /// Gives each queue of a new week its route, and leaves out those that the policy lacks.
 pub(super) fn route(cx: &Context, schedule: &mut Schedule) -> Result<()> {
-    let (within_s, service_level) = (schedule.targets.within_s, schedule.targets.service_level);
-    let plain = |queue| Route { queue, weight: 1, within_s, service_level, can_wait: false };
+    let targets = schedule.targets.clone();
+    let plain = |queue, work: &Work| {
+        let (service_level, within_s) = work.target(targets.service_level, targets.within_s);
+        Route { queue, weight: 1, within_s, service_level, can_wait: work.can_wait }
+    };
     let Some(centre) = &cx.centre else {
+        let units = local_units(schedule);
         // A file's queue may have any name, and a policy's may not.
-        schedule.routes = (1..=schedule.demand.queues.len()).map(|number| plain(format!("queue-{number}"))).collect();
+        let routes = schedule.demand.queues.iter().zip(1..).map(|(queue, number)| Route {
+            weight: (units / queue.work.concurrency(targets.concurrency)).max(1),
+            ..plain(format!("queue-{number}"), &queue.work)
+        });
+        schedule.routes = routes.collect();
         schedule.policy = plain_policy(schedule);
-        schedule.is_pooled = schedule.targets.pool;
+        let terms = |route: &Route| (route.within_s, route.service_level, route.weight);
+        schedule.is_pooled = targets.pool && schedule.routes.windows(2).all(|pair| terms(&pair[0]) == terms(&pair[1]));
         if schedule.settings.people.is_empty() {
             let kind = |name, queues: &[String]| local_member(schedule, PersonId::default(), name, queues);
             schedule.numbered = if schedule.is_pooled || schedule.routes.len() == 1 {
                 vec![kind(cx.say(text!("Agent", "坐席")), &[])]
             } else {
-                schedule.demand.queues.iter().map(|queue| kind(queue.name.clone(), std::slice::from_ref(&queue.name))).collect()
+                // As in Staffing, only queues whose work is alike share their agents.
+                let mut pools: Vec<(&Route, Vec<String>)> = Vec::new();
+                for (queue, route) in schedule.demand.queues.iter().zip(&schedule.routes) {
+                    match pools.iter_mut().find(|(other, _)| targets.pool && terms(other) == terms(route)) {
+                        Some((_, names)) => names.push(queue.name.clone()),
+                        None => pools.push((route, vec![queue.name.clone()])),
+                    }
+                }
+                pools.iter().map(|(_, names)| kind(names.join(" + "), names)).collect()
             };
         }
         return Ok(());
     };
     let active = centre.policy()?;
+    let people = centre.people()?;
     for demand in std::mem::take(&mut schedule.demand.queues) {
-        let name = if demand.name.is_empty() { &active.policy.base().default_queue } else { &demand.name };
-        let Some(queue) = queue_named(&active, name) else {
+        let Some(queue) = active.queue_of(&demand.name, &demand.channel) else {
             schedule.left_out.push(demand.name);
             continue;
         };
-        let mut route = Route { weight: queue.weight.clamp(1, UNITS_MAX), ..plain(queue.name.clone()) };
-        // A target in seconds means nothing for e-mail, so such a queue keeps its own.
-        if active.policy.async_queue(&queue.name).is_some() {
-            route.within_s = queue.within_ms as f64 / 1e3;
-            route.service_level = f64::from(queue.percent.clamp(1, 99)) / 100.0;
-            route.can_wait = true;
+        let is_voice = Channel::of(&demand.channel) == Some(Channel::Voice);
+        if is_voice
+            && people.iter().any(|person| active.at_once(queue, &person.skills, person.units).is_some_and(|calls| calls > 1))
+        {
+            let name = &queue.name;
+            return Err(Error::refused(text!(
+                "The routing policy gives an agent several calls of “{name}” at once. Set exclusive = true on that queue, and build the week again.",
+                "路由策略会同时把“{name}”的多通电话分给同一名坐席。请为该技能组设置 exclusive = true，然后重新排班。"
+            )));
         }
-        schedule.routes.push(route);
+        schedule.routes.push(Route { weight: queue.weight.clamp(1, UNITS_MAX), ..plain(queue.name.clone(), &demand.work) });
         schedule.demand.queues.push(demand);
     }
     schedule.policy = active.text;
@@ -82,7 +104,7 @@ fn number_namesakes(people: &mut [Member]) {
 
 fn agents(centre: &dyn Centre, schedule: &mut Schedule) -> Result<Vec<Member>> {
     let active = centre.policy()?;
-    let queues: Option<Vec<&Queue>> = schedule.routes.iter().map(|route| queue_named(&active, &route.queue)).collect();
+    let queues: Option<Vec<&Queue>> = schedule.routes.iter().map(|route| active.queue_named(&route.queue)).collect();
     schedule.is_policy_outdated = queues.is_none();
     for (route, queue) in schedule.routes.iter_mut().zip(queues.into_iter().flatten()) {
         route.queue.clone_from(&queue.name);
@@ -105,24 +127,25 @@ fn agents(centre: &dyn Centre, schedule: &mut Schedule) -> Result<Vec<Member>> {
     Ok(members.collect())
 }
 
-/// The queue that has a name, or that replaces the one that had it.
-fn queue_named<'a>(active: &'a ActivePolicy, name: &str) -> Option<&'a Queue> {
-    let named = |name: &str| active.queues.iter().find(|queue| queue.name == name);
-    let heir = active.policy.base().queues.iter().find(|queue| queue.replaces.iter().any(|old| old == name));
-    named(name).or_else(|| named(&heir?.name))
+/// The capacity of an agent in the local planner: so much that each queue's contacts at once divide it.
+fn local_units(schedule: &Schedule) -> u16 {
+    let at_once: Vec<u16> =
+        schedule.demand.queues.iter().map(|queue| queue.work.concurrency(schedule.targets.concurrency)).collect();
+    let most = at_once.iter().copied().max().unwrap_or(1);
+    (1..=UNITS_MAX).find(|units| at_once.iter().all(|chats| units % chats == 0)).unwrap_or(most.min(UNITS_MAX))
 }
 
 fn local_member(schedule: &Schedule, id: PersonId, name: String, queues: &[String]) -> Member {
     let served =
         schedule.demand.queues.iter().zip(&schedule.routes).filter(|(of, _)| queues.is_empty() || queues.contains(&of.name));
     let skills: BTreeMap<String, u8> = served.map(|(_, route)| (route.queue.clone(), 1)).collect();
-    Member { id, name, skills, units: schedule.targets.concurrency.unwrap_or(1).clamp(1, UNITS_MAX), cost_ms: 0, is_gone: false }
+    Member { id, name, skills, units: local_units(schedule), cost_ms: 0, is_gone: false }
 }
 
 /// Each queue needs the skill of its name.
 fn plain_policy(schedule: &Schedule) -> String {
     let names: Vec<&str> = schedule.routes.iter().map(|route| route.queue.as_str()).collect();
-    let selection = if schedule.targets.concurrency.is_some_and(|chats| chats > 1) { "least-loaded" } else { "longest-idle" };
+    let selection = if local_units(schedule) > 1 { "least-loaded" } else { "longest-idle" };
     let head = format!(
         "name = \"planner\"\nselection = \"{selection}\"\ndefault_queue = \"queue-1\"\ndefault_class = \"all\"\nskills = {names:?}\n\
          class = [{{ name = \"all\" }}]\n"

@@ -40,8 +40,10 @@ pub(super) fn publish(cx: &Context, mut draft: Schedule, accepts_breaches: bool)
     check_shifts(&draft, draft.shifts.iter())?;
     let (key, revision) = (draft.week.to_string(), draft.revision);
     let before = records::stored_published(cx, draft.week)?;
+    let first_published_ms = before.as_ref().map_or(Some(cx.now_ms), |before| before.first_published_ms);
     let (version, expected) = before.map_or((1, 0), |before| (before.version + 1, before.revision));
-    let published = Published(Schedule { version, published_ms: Some(cx.now_ms), overruled: BTreeSet::new(), ..draft });
+    let published =
+        Published(Schedule { version, published_ms: Some(cx.now_ms), first_published_ms, overruled: BTreeSet::new(), ..draft });
     cx.store.commit(vec![Change::put(&key, expected, &published)?, Change::delete::<Draft>(&key, revision)]).map(drop)
 }
 

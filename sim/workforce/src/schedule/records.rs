@@ -27,6 +27,8 @@ pub(super) struct Published<T = Schedule>(pub T);
 #[derive(Serialize, Deserialize)]
 pub(super) struct Outline {
     pub zone: String,
+    #[serde(default)]
+    pub first_published_ms: Option<i64>,
     pub people: Vec<Member>,
     pub shifts: Vec<Shift>,
 }
@@ -38,6 +40,8 @@ pub(crate) struct PublishedWeek {
     pub zone: String,
     pub start_ms: i64,
     pub end_ms: i64,
+    /// Null if an earlier release published it.
+    pub first_published_ms: Option<i64>,
     pub people: Vec<Member>,
     pub shifts: Vec<Shift>,
 }
@@ -97,20 +101,34 @@ pub(crate) fn published_between(cx: &Context, from_ms: i64, until_ms: i64) -> Re
     Ok(found)
 }
 
+/// How the agents of the week that is published for now pause, if its forecast says so. The contact centre is not asked.
+///
+/// # Errors
+/// The store cannot be read.
+pub fn scheduled_pauses(cx: &Context) -> Result<Option<tidegate_sim::internal::Pauses>> {
+    for week in near(cx, cx.now_ms, cx.now_ms + 1)? {
+        let is_now = |schedule: &Schedule| (schedule.start_ms()..schedule.end_ms()).contains(&cx.now_ms);
+        if let Some(schedule) = stored_published(cx, week)?.filter(is_now) {
+            return Ok(Schedule { settings: Settings::load(cx)?.0, ..schedule }.pauses());
+        }
+    }
+    Ok(None)
+}
+
 /// As [`published_between`], but only the shifts, and without asking the contact centre.
 pub(crate) fn published_shifts(cx: &Context, from_ms: i64, until_ms: i64) -> Result<Vec<PublishedWeek>> {
     let (mut found, weeks) = (Vec::new(), near(cx, from_ms, until_ms)?);
     let settings = if weeks.is_empty() { Settings::default() } else { Settings::load(cx)?.0 };
     for week in weeks {
         let Some(record) = cx.store.get::<Published<Outline>>(&week.to_string())? else { continue };
-        let Outline { zone, people, shifts } = record.value.0;
+        let Outline { zone, first_published_ms, people, shifts } = record.value.0;
         let time_zone = zone_named(&zone);
         let (start_ms, end_ms) = (week.start_ms(&time_zone), week.plus(WEEK_DAYS).start_ms(&time_zone));
         let leave = leave::with_entered(cx, &settings, &time_zone, start_ms, end_ms + SHIFT_MAX_MS)?;
         let shifts = shifts.iter().filter_map(|shift| shift.without(&leave));
         let shifts: Vec<Shift> = shifts.filter(|shift| shift.overlaps(from_ms, until_ms)).collect();
         if !shifts.is_empty() || (start_ms < until_ms && from_ms < end_ms) {
-            found.push(PublishedWeek { week, zone, start_ms, end_ms, people, shifts });
+            found.push(PublishedWeek { week, zone, start_ms, end_ms, first_published_ms, people, shifts });
         }
     }
     Ok(found)

@@ -202,7 +202,7 @@ fn list(cx: &Context, _: &Request) -> Result<ScheduleList> {
 }
 
 fn create(cx: &Context, _: &Request, asked: SolveRequest) -> Result<Job> {
-    let forecast = forecast::load(cx, &asked.forecast).map_err(|error| error.at("/forecast"))?;
+    let forecast = forecast::load_described(cx, &asked.forecast).map_err(|error| error.at("/forecast"))?;
     let week = asked.week.unwrap_or_else(|| solve::first_week(&forecast));
     let task = Task::new(cx, &forecast, week, asked.revision)?;
     // The default shift type is named in the caller's language, and its shifts keep that name.

@@ -4,29 +4,23 @@
 
 use super::clock::{DAY_MIN, TimeOfDay};
 use super::settings::{ShiftType, Terms};
-use super::types::{ActivityKind, Losses, Member, Route, Schedule, Shift, WEEK_DAYS};
+use super::types::{ActivityKind, Losses, Member, Schedule, Shift, WEEK_DAYS};
+use super::work;
 use crate::centre::PersonId;
 use crate::error::{Error, Result, text};
-use crate::forecast::QueueDemand;
 use crate::time::{Day, HOUR_MS, MINUTE_MS, local};
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 use tidegate_core::policy::WholePolicy;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_plan::internal::{Assignment, OffQueue, Pattern, Rostering, Turn};
 use tidegate_plan::roster::{Availability, Contract};
 use tidegate_plan::solve::Options;
-use tidegate_sim::forecast::ahead::busyness;
-use tidegate_sim::internal::may_get;
+use tidegate_sim::internal::{may_get, set_pauses};
 use tidegate_sim::scenario::{
-    Arrivals, AtEnd, BreakRule, Demand, Group, Moment, PeakPeriod, People, Plan, Profile, SPAN_MAX_S, Scenario, ShiftRule,
-    Shrinkage, ShrinkageCode, Span, Spread, Staffing, Target, WholeScenario,
+    AtEnd, BreakRule, Demand, Group, Moment, PeakPeriod, People, Plan, SPAN_MAX_S, Scenario, ShiftRule, Shrinkage, ShrinkageCode,
+    Span, Spread, Staffing, Target, WholeScenario,
 };
 
-/// Without a patience, customers leave so long after the threshold: live ones, and those who can wait. Somebody who waited for ever
-/// would be in no service level, and somebody who waited from closing to opening would swamp the mean wait.
-const LIVE_WAIT_MAX_S: f64 = 1_800.0;
-const WAIT_MAX_S: f64 = 3.0 * 86_400.0;
 /// Leave for this much of a day makes it a day of leave.
 const LEAVE_DAY_MS: i64 = 12 * HOUR_MS;
 
@@ -78,7 +72,7 @@ impl<'a> Model<'a> {
         let mut taken = BTreeSet::new();
         let demand = schedule.demand.queues.iter().zip(&schedule.routes).map(|(queue, route)| {
             let name = unique(&queue.name, &route.queue, NAME_BYTES_MAX, &mut taken);
-            demand(schedule, name, (queue, route), range.clone())
+            work::demand(schedule, name, queue, route, range.clone())
         });
         let demand: Vec<Demand> = demand.collect();
         let (group, people) = groups(schedule);
@@ -105,10 +99,11 @@ impl<'a> Model<'a> {
             demand,
             group,
             ai: Vec::new(),
-            channel: Vec::new(),
+            channel: work::channels(schedule),
             fairness: None,
         };
         let mut scenario = WholeScenario::from(base);
+        set_pauses(&mut scenario, schedule.pauses());
         let period = |(name, from_ms, until_ms): &(String, i64, i64)| {
             let [from, until] = [from_ms, until_ms].map(|at_ms| at_ms.saturating_sub(origin_ms).clamp(0, length_ms));
             (from < until).then(|| PeakPeriod::new(name, span_ms(from), span_ms(until - from)))
@@ -256,38 +251,6 @@ fn group(name: String, skills: BTreeMap<String, u8>, units: u16, cost_ms: i64, l
     }
 }
 
-fn demand(schedule: &Schedule, name: String, (queue, route): (&QueueDemand, &Route), range: Range<usize>) -> Demand {
-    let grid = span_ms(schedule.interval_ms());
-    let mean = span((queue.aht_s.iter().sum::<f64>() / queue.aht_s.len() as f64).max(0.001));
-    let factors = queue.aht_s[range.clone()].iter().map(|aht_s| aht_s / mean.seconds()).collect();
-    let patience = match schedule.targets.patience_s.filter(|_| !route.can_wait) {
-        Some(mean_s) => Spread::Exponential { mean: span(mean_s) },
-        None => Spread::Constant { value: span(route.within_s + if route.can_wait { WAIT_MAX_S } else { LIVE_WAIT_MAX_S }) },
-    };
-    let busyness = busyness(queue.day_cv * queue.day_cv, queue.interval_cv * queue.interval_cv, grid);
-    let contacts = Some(queue.offered[range].to_vec());
-    Demand {
-        name,
-        queue: Some(route.queue.clone()),
-        class: None,
-        needs: BTreeMap::new(),
-        weight: route.weight,
-        channel: None,
-        within: Some(span(route.within_s)),
-        deadline: None,
-        arrivals: Some(Arrivals { contacts, grid: Some(grid), busyness, ..Arrivals::default() }),
-        patience: Some(patience),
-        patience_profile: None,
-        handle: Spread::Exponential { mean },
-        handle_profile: Some(Profile { grid, factors }),
-        wrap_up: None,
-        redial: None,
-        repeat: None,
-        transfer: None,
-        callback: None,
-    }
-}
-
 /// The targets of each day and, for a whole week, the shift types.
 fn plan(schedule: &Schedule, demands: &[Demand], begins: Moment, is_whole_week: bool) -> Plan {
     let (targets, settings) = (&schedule.targets, &schedule.settings);
@@ -387,11 +350,11 @@ fn flags(weekdays: &[u8]) -> [bool; 7] {
 }
 
 /// In whole milliseconds, which a scenario file keeps exactly.
-fn span(seconds: f64) -> Span {
+pub(super) fn span(seconds: f64) -> Span {
     Span::from_seconds((seconds.clamp(0.0, SPAN_MAX_S) * 1e3).round() / 1e3).unwrap_or_default()
 }
 
-fn span_ms(ms: i64) -> Span {
+pub(super) fn span_ms(ms: i64) -> Span {
     span(ms as f64 / 1e3)
 }
 

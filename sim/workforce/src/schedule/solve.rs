@@ -35,6 +35,7 @@ pub(super) fn blank(cx: &Context, forecast: &Forecast, week: Day) -> Result<Sche
         zone: forecast.zone.clone(),
         version: 0,
         published_ms: None,
+        first_published_ms: None,
         people: Vec::new(),
         shifts: Vec::new(),
         next_id: 1,
@@ -43,7 +44,7 @@ pub(super) fn blank(cx: &Context, forecast: &Forecast, week: Day) -> Result<Sche
         routes: Vec::new(),
         left_out: Vec::new(),
         is_pooled: false,
-        losses: losses(cx, &settings, &targets)?,
+        losses: losses(cx, &settings, &targets, forecast.paused_share(None))?,
         targets,
         required: Vec::new(),
         policy: String::new(),
@@ -72,7 +73,8 @@ pub(super) fn blank(cx: &Context, forecast: &Forecast, week: Day) -> Result<Sche
 }
 
 /// The planner's own absence, or else the measured one, or else what the Staffing step's shrinkage has beside the planned breaks.
-fn losses(cx: &Context, settings: &Settings, targets: &Targets) -> Result<Losses> {
+/// For the share `paused` of the work an agent model has the pauses.
+fn losses(cx: &Context, settings: &Settings, targets: &Targets, paused: f64) -> Result<Losses> {
     if let Some(absence) = settings.rules.absence {
         return Ok(Losses { absence, ..Losses::default() });
     }
@@ -80,7 +82,12 @@ fn losses(cx: &Context, settings: &Settings, targets: &Targets) -> Result<Losses
         let absence = measured.absence.clamp(0.0, 0.9);
         // Shorter pauses would cost much simulation and change little.
         let pause_mean_s = measured.pause_mean_s.unwrap_or(0.0).max(600.0);
-        return Ok(Losses { absence, pauses: measured.pauses.clamp(0.0, 0.95 - absence), pause_mean_s, is_measured: true });
+        return Ok(Losses {
+            absence,
+            pauses: (measured.pauses * (1.0 - paused)).clamp(0.0, 0.95 - absence),
+            pause_mean_s,
+            is_measured: true,
+        });
     }
     let breaks: u32 = settings.shift_types.iter().flat_map(|kind| &kind.breaks).map(|window| window.length_min).sum();
     let length: u32 = settings.shift_types.iter().map(|kind| kind.length_min).sum();

@@ -106,6 +106,9 @@ pub(crate) struct Schedule {
     pub version: u32,
     /// When the published version last changed.
     pub published_ms: Option<i64>,
+    /// When it was first published. Agents could not follow it before.
+    #[serde(default)]
+    pub first_published_ms: Option<i64>,
     pub people: Vec<Member>,
     pub shifts: Vec<Shift>,
     pub next_id: u32,
@@ -227,6 +230,13 @@ impl Schedule {
     pub(crate) fn skill_names(&self, member: &Member, is_node: bool) -> Vec<String> {
         let queues = self.demand.queues.iter().zip(&self.routes).filter(|(_, route)| member.skills.contains_key(&route.queue));
         if is_node { member.skills.keys().cloned().collect() } else { queues.map(|(of, _)| of.name.clone()).collect() }
+    }
+
+    /// The service level target and its threshold: those that all queues have, or else the saved ones.
+    pub(crate) fn target(&self) -> (f64, f64) {
+        let mut own = self.routes.iter().map(|route| (route.service_level, route.within_s));
+        let first = own.next().filter(|first| own.all(|other| other == *first));
+        first.unwrap_or((self.targets.service_level, self.targets.within_s))
     }
 
     /// Whether it was published and is over.

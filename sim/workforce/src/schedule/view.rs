@@ -154,8 +154,8 @@ pub(super) fn view(cx: &Context, schedule: &Schedule) -> Result<ScheduleView> {
         changes: viewer.changed.len(),
         forecast: schedule.forecast.clone(),
         interval_s: schedule.demand.interval_s,
-        target: schedule.targets.service_level,
-        within_s: schedule.targets.within_s,
+        target: schedule.target().0,
+        within_s: schedule.target().1,
         absence: 1.0 - schedule.losses.presence(),
         paid_hours: paid_hours(viewer.worked.iter()),
         shift_types: schedule.settings.shift_types.iter().map(|kind| kind.name.clone()).collect(),
@@ -267,12 +267,30 @@ fn notes(schedule: &Schedule, is_node: bool) -> Vec<Text> {
         ));
     }
     for (old, new) in schedule.demand.queues.iter().zip(&schedule.routes).map(|(queue, route)| (&queue.name, &route.queue)) {
-        if is_node && !old.is_empty() && old != new {
+        if is_node && !old.is_empty() && old != new && old.rsplit_once('/').is_none_or(|(queue, _)| queue != new) {
             notes.push(text!(
                 "The queue “{new}” has replaced “{old}”. The figures for “{old}” are those of its forecast contacts in “{new}”.",
                 "技能组“{new}”已取代“{old}”。“{old}”的各项数字是其预测来量在“{new}”中的结果。"
             ));
         }
+    }
+    let saved = (schedule.targets.service_level, schedule.targets.within_s);
+    for (queue, route) in schedule.demand.queues.iter().zip(&schedule.routes) {
+        let (name, level) = (&queue.name, (1e3 * route.service_level).round() / 10.0);
+        let within =
+            if route.can_wait { format!("{} h", (route.within_s / 36.0).round() / 100.0) } else { format!("{} s", route.within_s) };
+        if (route.service_level, route.within_s) != saved {
+            notes.push(text!(
+                "“{name}” has its own target: {level} % within {within}.",
+                "“{name}”使用自己的目标：{within} 内达到 {level} %。"
+            ));
+        }
+    }
+    if schedule.pauses().is_some() {
+        notes.push(text!(
+            "Agents' pauses are simulated as in the history, whose short breaks are taken to be those of the shift types. Leave them out of the absence.",
+            "坐席小休按历史数据仿真，其中的短休息视为班次类型中安排的休息。请勿再计入缺勤率。"
+        ));
     }
     if schedule.is_history() {
         notes.push(text!(

@@ -1,13 +1,16 @@
 //! Interval files, call logs and a node's queue report as the history of a forecast.
 
-use super::Input;
+use super::{Description, Descriptions, Input};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_exchange::history::{Handled, History, fill_closed, remove_ended};
 use tidegate_exchange::intake::ReadError;
+use tidegate_exchange::internal::work_of_series;
+use tidegate_exchange::problem::Language;
 use tidegate_exchange::table::{Options, Source};
 use tidegate_exchange::{ContactHistory, Kind};
+use tidegate_plan::internal::Work;
 use tidegate_sim::forecast::series::Series;
 use tidegate_sim::spreadsheet::guarded;
 
@@ -16,8 +19,6 @@ pub const INVALID_SHARE_MAX: f64 = 0.02;
 
 /// Each series with its handle times.
 pub type Queues = Vec<(Series, Handled)>;
-/// The channel of each series that has one, by the series' name.
-pub type Channels = BTreeMap<String, String>;
 
 /// One queue in one interval of a node's report.
 #[derive(Clone, Copy, Debug, Default)]
@@ -53,9 +54,14 @@ pub fn contact_series(history: ContactHistory, input: &mut Input) -> Queues {
     history.into_series()
 }
 
-/// The series of interval files, with zeros where the centre was closed.
-pub fn interval_series(history: History, input: &mut Input) -> (Queues, Channels) {
+/// The series of interval files, with zeros where the centre was closed, and their work. The error is of a cell of that work.
+pub fn interval_series(history: History, input: &mut Input, lang: Language) -> Result<(Queues, Descriptions), String> {
     let channels = history.channels();
+    let described = work_of_series(&history).into_iter().map(|(queue, cells)| {
+        let channel = channels.get(&queue).map_or("", String::as_str);
+        Description::of_cells(&queue, channel, &cells, lang).map(|description| (queue, description))
+    });
+    let descriptions = described.collect::<Result<_, _>>()?;
     let mut series = history.into_series();
     let starts = series.iter().flat_map(|(series, _)| {
         let has_row = move |at: &usize| series.days.values().any(|counts| counts[*at].is_finite());
@@ -68,7 +74,7 @@ pub fn interval_series(history: History, input: &mut Input) -> (Queues, Channels
             "在同一星期几的多数日期缺失、或连续四周缺失的时段，按没有会话计".to_owned(),
         );
     }
-    (series, channels)
+    Ok((series, descriptions))
 }
 
 /// Leaves out the queues that have ended, such as one that was renamed.
@@ -93,28 +99,34 @@ pub(super) fn note_twelve_hour_clock(local_starts_s: impl Iterator<Item = i64>, 
 }
 
 /// A node's report as an interval file. `intervals` have a start and an end, and each queue's counts are by start, all in
-/// milliseconds. A queue has a row for every interval from the day of its first contact.
-pub fn interval_file(
+/// milliseconds. A queue's channel has a row for every interval from the day of its first contact, and its `work` in the first.
+pub fn interval_file<'a>(
     intervals: &[(i64, i64)],
-    queues: &BTreeMap<String, BTreeMap<i64, Counts>>,
+    queues: &BTreeMap<(String, String), BTreeMap<i64, Counts>>,
+    work: impl Fn(&str, &str) -> Option<&'a Work>,
     zone: &TimeZone,
 ) -> csv::Result<Vec<u8>> {
     let local = |ms: i64| Timestamp::from_millisecond(ms).unwrap_or(Timestamp::MAX).to_zoned(zone.clone());
     let starts: Vec<_> = intervals.iter().map(|(start_ms, _)| local(*start_ms)).collect();
     let mut file = csv::Writer::from_writer(Vec::new());
-    file.write_record(["queue", "interval_start", "interval_s", "offered", "handled", "handle_s"])?;
-    for (queue, rows) in queues {
+    let is_described = queues.keys().any(|(_, channel)| !channel.is_empty());
+    let described = std::iter::once("channel").chain(Work::COLUMNS).filter(|_| is_described);
+    file.write_record(["queue", "interval_start", "interval_s", "offered", "handled", "handle_s"].into_iter().chain(described))?;
+    for ((queue, channel), rows) in queues {
+        let mut cells = work(queue, channel).map(Work::cells).unwrap_or_default();
         let first = rows.keys().next().map(|ms| local(*ms).date());
         for ((start_ms, end_ms), start) in intervals.iter().zip(&starts).filter(|(_, start)| Some(start.date()) >= first) {
             let Counts { offered, handled, handle_s } = rows.get(start_ms).copied().unwrap_or_default();
-            file.write_record([
+            let described = std::iter::once(channel.clone()).chain(std::mem::take(&mut cells)).filter(|_| is_described);
+            let counts = [
                 guarded(queue).into_owned(),
                 start.strftime("%Y-%m-%dT%H:%M:%S%:z").to_string(),
                 ((end_ms - start_ms) / 1_000).to_string(),
                 offered.to_string(),
                 handled.to_string(),
                 handle_s.map_or_else(String::new, |handle_s| format!("{handle_s:.3}")),
-            ])?;
+            ];
+            file.write_record(counts.into_iter().chain(described))?;
         }
     }
     file.into_inner().map_err(|error| error.into_error().into())

@@ -40,6 +40,11 @@ impl Input {
         self.0.push(File { name, rows: report.rows, used: report.contacts, invalid: report.rejected, understood });
     }
 
+    /// The queues of the call logs that have one kind of channel.
+    pub fn channels(&self) -> std::collections::BTreeMap<String, tidegate_exchange::Channel> {
+        self.0.iter().flat_map(|file| tidegate_exchange::internal::channels(&file.understood)).cloned().collect()
+    }
+
     /// Adds an assumption about all files together.
     pub fn assume(&mut self, english: String, chinese: String) {
         self.1.push([english, chinese]);

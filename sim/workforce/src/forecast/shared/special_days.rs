@@ -9,8 +9,10 @@ use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::forecast::core::Events;
 use tidegate_sim::forecast::holidays::Calendar;
 use tidegate_sim::forecast::series::Series;
-use tidegate_sim::internal::{hours_changed, leave_out_empty_days, lone_days, one_off_openings};
+use tidegate_sim::internal::{hours_changed, leave_out_empty_days, level_changes, lone_days, one_off_openings};
 
+/// Earlier incidents hardly bear on a forecast, so they are not named.
+const INCIDENT_DAYS: i64 = 70;
 const DATE: &[&str] = &["ds", "date", "day", "日期"];
 const EVENT: &[&str] = &["event", "name", "holiday", "事件", "活动", "节日", "名称"];
 /// The possible names of each column of a table of events.
@@ -64,14 +66,17 @@ pub fn irregular_days<'a>(
     has_seasons: bool,
     lang: impl Into<Language>,
 ) -> Vec<String> {
-    let mut found: [BTreeSet<DayNumber>; 4] = Default::default();
+    let mut found: [BTreeSet<DayNumber>; 5] = Default::default();
     for series in history {
         found[0].extend(leave_out_empty_days(series, events, first, has_seasons));
         found[1].extend(one_off_openings(series, events, first).into_keys());
         found[2].extend(lone_days(series, events, first));
-        found[3].extend(hours_changed(series, events, first));
+        // The long-range model does not follow new hours.
+        if let Some(hours) = hours_changed(series, events, first) {
+            found[if hours.are_followed && !has_seasons { 4 } else { 3 }].insert(hours.first);
+        }
     }
-    let [empty, one_off, lone, changed] = found.each_ref().map(latest_dates);
+    let [empty, one_off, lone, changed, followed] = found.each_ref().map(latest_dates);
     let notes = match lang.into() {
         Language::English => [
             format!(
@@ -82,19 +87,52 @@ pub fn irregular_days<'a>(
                 "Only one day of its weekday had contacts: {lone}. The forecast for that weekday rests on it; if it was a one-off, remove its rows."
             ),
             format!(
-                "The opening hours changed on {changed}. The forecast still mixes the old hours with the new: it is too low in added hours, and too high in others. Once the new hours have two weeks of history, give only those rows."
+                "The opening hours changed on {changed}. The forecast still mixes the old hours with the new: it is too low in added hours, and too high in others. If the change is to stay, give only the rows since."
             ),
+            format!("The opening hours changed on {followed}. The forecast keeps to the new hours."),
         ],
         Language::Chinese => [
             format!("以下日期通常营业却没有来量，视为临时停业或导出缺失，不予计入：{empty}。会再次出现的日期请列入 --events。"),
             format!("以下日期在通常营业时间之外的来量视为偶发，不予计入：{one_off}。"),
             format!("同一星期几中只有这一天有来量：{lone}。该星期几的预测以它为依据；若属偶发，请删除这一天的行。"),
             format!(
-                "营业时间自 {changed} 起有变化。预测仍混合了新旧营业时间：新增时段偏低，其他时段偏高。新营业时间满两周后，请只提供这些行。"
+                "营业时间自 {changed} 起有变化。预测仍混合了新旧营业时间：新增时段偏低，其他时段偏高。若变化将持续，请只提供此后的行。"
             ),
+            format!("营业时间自 {followed} 起有变化。预测按新的营业时间计算。"),
         ],
     };
     notes.into_iter().zip(found).filter(|(_, days)| !days.is_empty()).map(|(note, _)| note).collect()
+}
+
+/// The incidents that a queue's forecast leaves out, and how its level moves.
+pub fn level_notes(series: &Series, events: &Events, first: DayNumber, lang: impl Into<Language>) -> Vec<String> {
+    let lang = lang.into();
+    let (incidents, trend) = level_changes(series, events, first);
+    let queue = &series.id;
+    let latest = incidents.range(DayNumber(first.0 - INCIDENT_DAYS)..).map(|(day, usual)| {
+        let came = series.total(*day).unwrap_or(0.0);
+        format!("{} ({came:.0} / {usual:.0})", day.date())
+    });
+    let days = latest.collect::<Vec<_>>().join(", ");
+    let incidents = (!days.is_empty()).then(|| match lang {
+        Language::English => format!(
+            "{queue}: these days are taken as incidents, and left out (contacts / usual): {days}. List those that will recur in --events."
+        ),
+        Language::Chinese => format!("{queue}：以下日期视为突发事件，不予计入（实际 / 通常来量）：{days}。会再次出现的日期请列入 --events。"),
+    });
+    let growth = Some(100.0 * libm::expm1(trend.weekly)).filter(|percent| percent.abs() >= 0.05).map(|percent| match lang {
+        Language::English => {
+            format!("{queue}: the volume changes by {percent:+.1} % a week. The forecast goes on with that, and its band widens.")
+        }
+        Language::Chinese => format!("{queue}：来量每周变化 {percent:+.1} %。预测延续这一趋势，区间随之变宽。"),
+    });
+    let step = trend.step.map(|(day, size)| (day.date(), 100.0 * (size - 1.0))).map(|(day, percent)| match lang {
+        Language::English => {
+            format!("{queue}: the volume changed by {percent:+.0} % on {day}. The forecast stays at the new level.")
+        }
+        Language::Chinese => format!("{queue}：来量自 {day} 起变化 {percent:+.0} %。预测保持在新的水平。"),
+    });
+    [incidents, growth, step].into_iter().flatten().collect()
 }
 
 fn latest_dates(days: &BTreeSet<DayNumber>) -> String {

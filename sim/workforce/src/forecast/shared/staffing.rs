@@ -1,34 +1,52 @@
 //! The rows of an interval file as the input of a staffing calculation, and its errors in both languages.
 
 use super::history::note_twelve_hour_clock;
-use super::{Input, Say};
-use std::collections::BTreeSet;
+use super::{Description, Input, Say};
+use std::collections::{BTreeMap, BTreeSet};
 use tidegate_exchange::Channel;
+use tidegate_exchange::internal::work_of_row;
 use tidegate_exchange::problem::Language;
 use tidegate_exchange::row::{IntervalRow, Label, series_names};
+use tidegate_plan::internal::Work;
 use tidegate_plan::staff::{self, Interval, Options, StaffError};
 
-/// The intervals to staff, or why the rows cannot be staffed with these options.
+/// The intervals to staff and each queue's work, or why the rows cannot be staffed with these options.
 pub fn staff_intervals(
     rows: &[IntervalRow],
     options: &Options,
     has_zone: bool,
     input: &mut Input,
     lang: Language,
-) -> Result<Vec<Interval>, String> {
-    let channels: BTreeSet<Channel> = rows.iter().filter_map(|row| channel_of(row.queue(), row.label(Label::Channel))).collect();
+) -> Result<(Vec<Interval>, BTreeMap<String, Work>), String> {
+    let name = series_names(rows);
+    let mut described: BTreeMap<String, &IntervalRow> = BTreeMap::new();
+    for row in rows {
+        let fullest = described.entry(name(row)).or_insert(row);
+        if work_of_row(fullest).len() < work_of_row(row).len() {
+            *fullest = row;
+        }
+    }
+    let mut work = BTreeMap::new();
+    let mut channels = BTreeSet::new();
+    let mut has_single_chats = false;
+    for (queue, row) in described {
+        let own = Description::of_cells(&queue, row.label(Label::Channel), work_of_row(row), lang)?.work;
+        let channel = channel_of(&queue, row.label(Label::Channel));
+        has_single_chats |= channel == Some(Channel::Chat) && own.chats_at_once.is_none();
+        channels.extend(channel);
+        work.insert(queue, own);
+    }
     let is_concurrent = options.concurrency.is_some_and(|chats| chats > 1) || options.slow_down.len() > 1;
-    if channels.contains(&Channel::Voice) && (is_concurrent || options.deferred.is_some()) {
+    if channels.contains(&Channel::Voice) && (is_concurrent && !channels.contains(&Channel::Chat) || options.deferred.is_some()) {
         return Err(calls_cannot_wait(lang).to_owned());
     }
-    if channels.iter().any(|channel| *channel != Channel::Voice) && !is_concurrent && options.deferred.is_none() {
+    if has_single_chats && !is_concurrent && options.deferred.is_none() {
         input.assume(
-            "chats and e-mail are handled like calls; see --concurrency and --deferred".into(),
-            "在线会话和邮件按电话的方式处理；见 --concurrency 和 --deferred".into(),
+            "chats are handled one at a time, like calls; see --concurrency".into(),
+            "在线会话按电话的方式逐个处理；见 --concurrency".into(),
         );
     }
     note_twelve_hour_clock(rows.iter().map(|row| row.start.local_s()), input);
-    let name = series_names(rows);
     // Without a zone or an offset, times are those of a wall clock.
     let has_offsets = has_zone || rows.iter().any(|row| row.start.offset_s != 0);
     let interval = |row: &IntervalRow| {
@@ -45,7 +63,7 @@ pub fn staff_intervals(
         [interval.day_cv, interval.interval_cv] = row.variation().map(Option::unwrap_or_default);
         Ok(interval)
     };
-    rows.iter().map(interval).collect()
+    Ok((rows.iter().map(interval).collect::<Result<_, _>>()?, work))
 }
 
 /// The kind of channel by its column, or else by a name such as `sales/voice`.

@@ -79,6 +79,7 @@ impl<'a> View<'a> {
     /// `notes` describe the input; the assumptions and warnings follow them.
     pub fn new(staffed: &'a Staffed, input: &'a Input, mut notes: Vec<String>, lang: Language) -> Self {
         notes.extend(assumptions(staffed, lang));
+        notes.extend(super::margin_notes(staffed, lang));
         Self { staffed, input, notes, columns: columns(staffed, lang), totals: totals(staffed, lang), lang }
     }
 

@@ -1,8 +1,9 @@
 //! One queue's forecast as plain numbers, and the interval file that `staff` reads.
 
-use super::{Channels, Forecasted};
+use super::{Descriptions, Forecasted};
 use serde::{Deserialize, Serialize};
 use std::io::Write;
+use tidegate_plan::internal::Work;
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::forecast::series::written;
 use tidegate_sim::spreadsheet::guarded;
@@ -13,6 +14,8 @@ pub struct Volumes {
     pub(crate) name: String,
     /// Empty if unknown.
     pub(crate) channel: String,
+    #[serde(default)]
+    pub(crate) work: Work,
     pub(crate) interval_s: u32,
     /// The number of each day's first interval, counted from midnight.
     pub(crate) opens: usize,
@@ -24,12 +27,14 @@ pub struct Volumes {
 
 impl Volumes {
     /// The numbers of a forecast.
-    pub fn of(forecast: &Forecasted<'_>, channels: &Channels) -> Self {
+    pub fn of(forecast: &Forecasted<'_>, descriptions: &Descriptions) -> Self {
+        let described = descriptions.get(&forecast.series.id).cloned().unwrap_or_default();
         let Forecasted { series, ahead, .. } = forecast;
         let aht_s = |day| (0..series.intervals()).map(|at| forecast.aht_s(day, at).map(|aht_s| rounded(aht_s, 1))).collect();
         Self {
             name: series.id.clone(),
-            channel: channels.get(&series.id).cloned().unwrap_or_default(),
+            channel: described.channel,
+            work: described.work,
             interval_s: series.step_s,
             opens: series.first,
             day_cv: rounded(ahead.model.day_variance.sqrt(), 4),
@@ -56,13 +61,21 @@ fn rounded(value: f64, decimals: usize) -> f64 {
     format!("{value:.decimals$}").parse().unwrap_or(value)
 }
 
-/// Writes the expected volume, its variation and the AHT by interval, in local time from the day `first`.
+/// Writes the expected volume, its variation and the AHT by interval, in local time from the day `first`. The first row of each
+/// day also has the queue's work, so that it stays when days are cut.
 pub fn forecast_csv(queues: &[Volumes], first: DayNumber, to: impl Write) -> csv::Result<()> {
     let mut to = csv::Writer::from_writer(to);
     let header = ["queue", "interval_start", "interval_s", "offered", "aht_s", "day_cv", "interval_cv", "channel"];
     let columns = header.len() - usize::from(queues.iter().all(|queue| queue.channel.is_empty()));
-    to.write_record(&header[..columns])?;
-    for queue in queues {
+    let cells: Vec<[String; 7]> = queues.iter().map(|queue| queue.work.cells()).collect();
+    // That calls come one at a time goes without saying.
+    let is_said = |(queue, cells): (&Volumes, &[String; 7]), at: usize| {
+        cells[at] != super::on_channel(Work::default(), super::channel_of(&queue.name, &queue.channel)).cells()[at]
+    };
+    let filled: Vec<usize> =
+        (0..Work::COLUMNS.len()).filter(|at| queues.iter().zip(&cells).any(|queue| is_said(queue, *at))).collect();
+    to.write_record(header[..columns].iter().chain(filled.iter().map(|at| &Work::COLUMNS[*at])))?;
+    for (queue, cells) in queues.iter().zip(&cells) {
         let [name, channel] = [&queue.name, &queue.channel].map(|text| guarded(text).into_owned());
         let [day_cv, interval_cv] = [queue.day_cv, queue.interval_cv].map(|of| format!("{of:.4}"));
         for (day, (offered, aht_s)) in (first.0..).zip(queue.offered.iter().zip(&queue.aht_s)) {
@@ -71,7 +84,8 @@ pub fn forecast_csv(queues: &[Volumes], first: DayNumber, to: impl Write) -> csv
                 let start = written(DayNumber(day).midnight().later(u64::from(queue.start_s(at)) * 1_000));
                 let (step_s, contacts) = (queue.interval_s.to_string(), format!("{contacts:.2}"));
                 let record = [&name, &start, &step_s, &contacts, &aht_s, &day_cv, &interval_cv, &channel];
-                to.write_record(&record[..columns])?;
+                let work = filled.iter().map(|column| if at == 0 { cells[*column].as_str() } else { "" });
+                to.write_record(record[..columns].iter().map(|cell| cell.as_str()).chain(work))?;
             }
         }
     }
