@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 /// `tidegate calibrate`.
 #[derive(Debug, Args)]
-#[command(mut_arg("at", |at| at.conflicts_with_all(["format", "map", "columns", "sheet", "dates", "decimal", "encoding", "filters", "unit", "chat", "agent_states"])))]
+#[command(mut_arg("at", |at| at.conflicts_with_all(["format", "map", "columns", "sheet", "dates", "decimal", "encoding", "filters", "values", "unit", "chat", "agent_states"])))]
 pub struct Calibrate {
     /// Contact records in time order: files, or data directories of stopped nodes.
     #[arg(required_unless_present = "at", conflicts_with_all = ["at", "token_file", "from", "to", "tenant"])]

@@ -9,10 +9,11 @@ use std::path::{Path, PathBuf};
 use toml_edit::{Array, DocumentMut, Value};
 
 /// Each option's flag and its id.
-const OPTIONS: [(&str, &str); 11] = [
+const OPTIONS: [(&str, &str); 12] = [
     ("map", "map"),
     ("columns", "columns"),
     ("where", "filters"),
+    ("value", "values"),
     ("unit", "unit"),
     ("dates", "dates"),
     ("decimal", "decimal"),
@@ -22,6 +23,8 @@ const OPTIONS: [(&str, &str); 11] = [
     ("hour", "hour"),
     ("interval", "interval"),
 ];
+/// The options that can be repeated.
+const LISTS: [&str; 2] = ["where", "value"];
 const FILE_BYTES_MAX: u64 = 1 << 20;
 
 /// A mapping that is written once its command has worked.
@@ -47,7 +50,7 @@ fn read(path: &Path) -> anyhow::Result<DocumentMut> {
     Ok(std::fs::read_to_string(path)?.trim_start_matches('\u{feff}').parse()?)
 }
 
-/// The arguments that `--mapping` adds. An option on the command line replaces the saved one, but conditions add up.
+/// The arguments that `--mapping` adds. An option on the command line replaces the saved one, but conditions and values add up.
 pub fn saved_arguments(matches: &ArgMatches) -> Result<Vec<OsString>, Failure> {
     let Some(path) = path(matches, "mapping") else { return Ok(Vec::new()) };
     let unreadable = || format!("{} is not a mapping; write one with --save-mapping", path.display());
@@ -56,7 +59,7 @@ pub fn saved_arguments(matches: &ArgMatches) -> Result<Vec<OsString>, Failure> {
         let wrong = || Failure::Input(anyhow!("{flag}: unknown option, or not a text").context(unreadable()));
         let (_, id) = OPTIONS.iter().find(|(known, _)| *known == flag).ok_or_else(wrong)?;
         let values: Vec<&Value> = item.as_array().map_or_else(|| item.as_value().into_iter().collect(), |all| all.iter().collect());
-        for value in values.into_iter().filter(|_| flag == "where" || given(matches, id).is_none()) {
+        for value in values.into_iter().filter(|_| LISTS.contains(&flag) || given(matches, id).is_none()) {
             let text =
                 value.as_str().map(str::to_owned).or(value.as_integer().map(|number| number.to_string())).ok_or_else(wrong)?;
             arguments.push(format!("--{flag}={text}").into());
@@ -76,7 +79,7 @@ impl Unsaved {
         let mut document = DocumentMut::new();
         for (flag, values) in OPTIONS.iter().filter_map(|(flag, id)| Some((*flag, given(matches, id)?))) {
             document[flag] =
-                if flag == "where" { toml_edit::value(Array::from_iter(values)) } else { toml_edit::value(values.join(",")) };
+                if LISTS.contains(&flag) { toml_edit::value(Array::from_iter(values)) } else { toml_edit::value(values.join(",")) };
         }
         Ok(Some(Self(path.clone(), document)))
     }

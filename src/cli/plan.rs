@@ -1,6 +1,6 @@
 //! Arguments of `plan`.
 
-use super::reading::TableFile;
+use super::reading::{TableFile, pair};
 use super::values;
 use clap::Args;
 use std::path::PathBuf;
@@ -68,6 +68,12 @@ pub struct Plan {
     /// Evaluate another tool's roster instead of planning (a table: agent, group, activity, start, end).
     #[arg(long, value_name = "FILE", conflicts_with = "need")]
     pub roster: Option<PathBuf>,
+    /// Name columns of --roster or --keep, as comma-separated NAME=COLUMN, such as agent=Employee,start=From,end=To.
+    #[arg(long, value_name = "NAME=COLUMN", value_delimiter = ',', value_parser = pair)]
+    pub map: Vec<(String, String)>,
+    /// Name columns of --people in the same way.
+    #[arg(long, value_name = "NAME=COLUMN", value_delimiter = ',', value_parser = pair, requires = "people")]
+    pub people_map: Vec<(String, String)>,
     /// Simulate --roster only a few times, always with the same customers, to compare edits; a missed target is no failure.
     #[arg(long, requires = "roster")]
     pub quick: bool,

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use tidegate_exchange::dialect::Dialect;
 use tidegate_exchange::intake::{Encoding, Reading};
 use tidegate_exchange::moment::Hour;
-use tidegate_exchange::table::{Charset, DateOrder, Decimal, Filter, Options, Unit};
+use tidegate_exchange::table::{Charset, DateOrder, Decimal, Filter, Options, Unit, Value};
 use tidegate_sim::calibrate::read::{self, Mapping};
 
 /// What any table may leave open.
@@ -27,6 +27,9 @@ pub struct TableFile {
     /// Encoding of text input, such as utf-8, utf-16, gb18030, big5 or windows-1252; detected by default.
     #[arg(long, value_parser = CharsetParser, hide_possible_values = true)]
     pub encoding: Option<Charset>,
+    /// Say what a cell's value stands for, such as Direction:Inc=inbound; repeat for several.
+    #[arg(long = "value", id = "values", value_name = "COLUMN:VALUE=MEANING")]
+    pub values: Vec<Value>,
 }
 
 /// Which rows count, and the unit of their durations.
@@ -56,6 +59,12 @@ pub struct AgentStates {
     /// Further states in which agents take contacts or are busy with one, comma-separated.
     #[arg(long, value_name = "STATES", value_delimiter = ',', requires = "agent_states")]
     pub available: Vec<String>,
+    /// Name columns of --agent-states, as comma-separated NAME=COLUMN. Names: agent state start end duration.
+    #[arg(long, value_name = "NAME=COLUMN", value_delimiter = ',', value_parser = pair, requires = "agent_states")]
+    pub states_map: Vec<(String, String)>,
+    /// Say what a state stands for, such as Status:Free=available or Status:Coaching=away; repeat for several.
+    #[arg(long, value_name = "COLUMN:VALUE=MEANING", requires = "agent_states")]
+    pub states_value: Vec<Value>,
 }
 
 impl Rows {
@@ -88,12 +97,21 @@ impl TableFile {
         let mut options = Options::default();
         options.sheet.clone_from(&self.sheet);
         (options.dates, options.decimal, options.encoding) = (self.dates, self.decimal, self.encoding);
+        options.values.clone_from(&self.values);
+        options.asks = true;
         options
     }
 
     /// The options that also apply to a command's second file.
     pub fn for_another_file(&self) -> Self {
         Self { dates: self.dates, decimal: self.decimal, ..Self::default() }
+    }
+
+    /// The same for the reader, with names for some columns.
+    pub fn mapped(&self, map: &[(String, String)]) -> Options {
+        let mut options = self.options();
+        options.map = map.to_vec();
+        options
     }
 }
 
@@ -204,7 +222,7 @@ impl IntervalFile {
     }
 }
 
-fn pair(text: &str) -> Result<(String, String), String> {
+pub fn pair(text: &str) -> Result<(String, String), String> {
     let pair = text.split_once('=').map(|(name, column)| (name.trim().to_owned(), column.trim().to_owned()));
     pair.filter(|(name, column)| !name.is_empty() && !column.is_empty()).ok_or_else(|| "write NAME=COLUMN".to_owned())
 }
@@ -216,7 +234,8 @@ pub struct CallLog {
     #[arg(long, value_enum)]
     pub format: Option<RecordFormat>,
     /// Name columns that are not recognised, as comma-separated NAME=COLUMN. Names: time date class outcome wait_s answered handle_s
-    /// talk_s hold_s wrap_s ended agent customer priority. Map cell values with served=VALUE|VALUE, abandoned=, left= and high=.
+    /// talk_s hold_s wrap_s total_s (with the wait) ended agent customer priority direction. Map outcomes with served=VALUE|VALUE,
+    /// abandoned= and left=, and priorities with high=.
     #[arg(long, value_parser = mapping, default_value = "", hide_default_value = true)]
     pub map: Mapping,
     /// Comma-separated column names, if the file has no header or different names; use - to skip a column.
@@ -255,6 +274,7 @@ impl CallLog {
     pub fn options(&self) -> Options {
         let mut options = self.rows.options(&self.table);
         (options.columns, options.chat, options.one_channel) = (self.columns.clone(), self.chat, !self.is_history);
+        options.skips_bad = self.skip_bad;
         options
     }
 

@@ -4,7 +4,7 @@ use super::columns::aligned;
 use super::crew::Threads;
 use super::staff::call_log_interval_s;
 use super::{heard, print_json, readers};
-use crate::cli::reading::AgentStates;
+use crate::cli::reading::{AgentStates, CallLog};
 use crate::cli::{IntervalFile, values};
 use crate::failure::Failure;
 use crate::say::Lang;
@@ -13,7 +13,7 @@ use clap::Args;
 use std::io::Write;
 use std::path::PathBuf;
 use tidegate_exchange::Kind;
-use tidegate_plan::backtest::{self as library, BacktestError, Comparison, Days, Metrics, Models, Options};
+use tidegate_plan::backtest::{self as library, BacktestError, Comparison, Days, Metrics, Models, Options, Rolling};
 use tidegate_sim::calibrate::History;
 
 /// `tidegate backtest`.
@@ -22,9 +22,15 @@ pub struct Backtest {
     /// Call log with one row per contact and an agent column. Several files are read as one log.
     #[arg(required = true, value_name = "FILE")]
     files: Vec<PathBuf>,
-    /// Weeks at the start of the log to fit on; the rest is predicted [default: the first half].
+    /// Weeks at the start of the log to fit on; the rest is predicted [default: the first half, or two with --rolling].
     #[arg(long, value_name = "WEEKS", value_parser = clap::value_parser!(u32).range(1..=1_000))]
     fit_weeks: Option<u32>,
+    /// Predict each week from the two before it, and show the error by week, by month and by load.
+    #[arg(long)]
+    rolling: bool,
+    /// The contacts of a log without a channel column are chats, and a log without waits has the times at which agents accepted them.
+    #[arg(long)]
+    chat: bool,
     /// Service level threshold, such as 20 (seconds) or 2min.
     #[arg(long, default_value = "20s", value_parser = values::seconds)]
     within: f64,
@@ -64,11 +70,16 @@ pub fn run(args: &Backtest, lang: Lang) -> Result<(), Failure> {
     options.replications = args.reps;
     options.seed = args.seed;
     let mut log = History::default();
-    let (_, input) = readers::calls(&args.files, &args.read.call_log()?, &args.states, &mut log, lang)?;
+    let (_, input) =
+        readers::calls(&args.files, &CallLog { chat: args.chat, ..args.read.call_log()? }, &args.states, &mut log, lang)?;
     let crew = Threads::new(args.threads, 0, None);
-    let result = library::backtest(&log, &options, &crew);
+    let result = if args.rolling {
+        library::rolling(&log, &options, &crew).map(|of| (serde_json::to_value(&of), text(&of.all, Some(&of), args.days, lang)))
+    } else {
+        library::backtest(&log, &options, &crew).map(|of| (serde_json::to_value(&of), text(&of, None, args.days, lang)))
+    };
     crew.done();
-    let result = result.map_err(|error| match error {
+    let (json, text) = result.map_err(|error| match error {
         BacktestError::Cancelled => Failure::check(lang.say("interrupted", "已中断")),
         BacktestError::TooShort { days } if lang == Lang::Zh => {
             Failure::Input(anyhow!("记录只有 {days} 天，不足以同时拟合和预测；请给出更长的记录，或减少拟合的周数"))
@@ -79,15 +90,63 @@ pub fn run(args: &Backtest, lang: Lang) -> Result<(), Failure> {
         error => Failure::Input(error.into()),
     })?;
     if args.json {
-        return print_json(&input.added_to(serde_json::to_value(&result).context("the result cannot be written as JSON")?));
+        return print_json(&input.added_to(json.context("the result cannot be written as JSON")?));
     }
-    heard(std::io::stdout().write_all((input.text(lang) + &text(&result, args.days, lang)).as_bytes()))
+    heard(std::io::stdout().write_all((input.text(lang) + &text).as_bytes()))
 }
 
 /// A metric's name, its value in its unit, and the units of the value and of its error.
 type Metric = (String, fn(&Metrics) -> Option<f64>, &'static str, &'static str);
 
-fn text(result: &library::Backtest, by_day: bool, lang: Lang) -> String {
+/// The errors by week, by month and by load, and how good the weeks' intervals were.
+fn rolling_text(result: &Rolling, lang: Lang) -> String {
+    let row = |label: String, of: &Comparison| {
+        let error = of.error();
+        let signed = |value: Option<f64>| value.map_or("-".to_owned(), |value| format!("{value:+.1}"));
+        let level = |of: Metrics| of.service_level * 100.0;
+        vec![
+            label,
+            of.offered.to_string(),
+            format!("{:.1}", level(of.actual)),
+            signed(Some(level(error.simulated))),
+            signed(Some(level(error.erlang_c))),
+            signed(error.erlang_a.map(level)),
+            signed(Some(error.simulated.abandonment * 100.0)),
+            signed(error.simulated.mean_wait_s),
+        ]
+    };
+    let dated = |of: &Comparison| row(of.date.clone().unwrap_or_default(), of);
+    let table = |first: &str, last: Option<&str>, rows: Vec<Vec<String>>| {
+        let english = [first, "offered", "actual, %", "simulated", "Erlang C", "Erlang A", "abandonment", "mean wait, s"];
+        let chinese = [first, "来量", "实际 %", "仿真", "Erlang C", "Erlang A", "放弃率", "平均等待（秒）"];
+        let head = if lang == Lang::Zh { chinese } else { english }.into_iter().chain(last).map(str::to_owned).collect();
+        aligned(&[vec![head], rows].concat(), 1) + "\n"
+    };
+    let weeks = result.weeks.iter().map(|week| {
+        let range = week.interval.map(|of| format!("{:.1} – {:.1}", of.low.service_level * 100.0, of.high.service_level * 100.0));
+        [dated(&week.compared), vec![range.unwrap_or_else(|| "-".to_owned())]].concat()
+    });
+    let loads = result.loads.iter().map(|load| row(format!("{:.1}", load.contacts_per_agent), &load.compared));
+    let mut text = lang
+        .say(
+            "Each week is predicted from the two before it. The tables give the actual service level, each method's error in points,\n\
+             and the simulator's error in abandonment and mean wait.\n\n",
+            "每周均由前两周预测。各表列出实际服务水平、各方法的误差（个百分点），以及仿真在放弃率和平均等待上的误差。\n\n",
+        )
+        .to_owned();
+    text += &table(lang.say("week", "周"), Some(lang.say("90 % interval", "90 % 区间")), weeks.collect());
+    text += &table(lang.say("month", "月"), None, result.months.iter().map(dated).collect());
+    text += &table(lang.say("contacts an hour per agent", "每坐席每小时来量"), None, loads.collect());
+    if let Some([coverage, width]) = result.coverage.zip(result.mean_width).map(|(a, b)| [a * 100.0, b * 100.0]) {
+        text += &match lang {
+            Lang::En => format!("The intervals cover {coverage:.0} % of the weeks, and are {width:.1} points wide on average.\n\n"),
+            Lang::Zh => format!("区间覆盖了 {coverage:.0} % 的周，平均宽度为 {width:.1} 个百分点。\n\n"),
+        };
+    }
+    text
+}
+
+fn text(result: &library::Backtest, rolling: Option<&Rolling>, by_day: bool, lang: Lang) -> String {
     let (points, seconds) = (lang.say("points", "个百分点"), lang.say("s", "秒"));
     let level = format!("{} ({} {seconds})", lang.say("service level", "服务水平"), result.within_s);
     let metrics: [Metric; 3] = [
@@ -108,6 +167,7 @@ fn text(result: &library::Backtest, by_day: bool, lang: Lang) -> String {
         Lang::Zh => format!("{zh} {} 至 {}：{} 天，{} 个会话。\n", of.from, of.until, of.days, of.offered),
     };
     let mut text = part("Fitted on", "拟合", &result.fitted) + &part("Predicted", "预测", &result.predicted) + "\n";
+    text.extend(rolling.map(|rolling| rolling_text(rolling, lang)));
     if by_day {
         for (name, value, unit, _) in &metrics {
             let head = [format!("{name}, {unit}"), lang.say("offered", "来量").to_owned()].into_iter().chain(names.clone());
@@ -155,7 +215,13 @@ fn text(result: &library::Backtest, by_day: bool, lang: Lang) -> String {
                 "通话记录不含签入和小休，只能推断，区间因此变宽；可用 --agent-states 读取。",
             )
         }),
-        (result.inferred_shifts > 0.0 && result.breaks_follow_queue == Some(true)).then(|| {
+        result.has_agent_model.then(|| {
+            lang.say(
+                "The simulator knows only the predicted days' arrivals and shifts; it generates the agents' pauses from the fit.",
+                "仿真只使用预测日的来量和班次；坐席的小休根据拟合结果生成。",
+            )
+        }),
+        (!result.has_agent_model && result.inferred_shifts > 0.0 && result.breaks_follow_queue == Some(true)).then(|| {
             lang.say(
                 "Agents pause mostly when nobody waits. The simulated service level may then be several points too high.",
                 "坐席多在无人排队时小休，仿真的服务水平可能因此偏高几个百分点。",

@@ -79,6 +79,9 @@ pub struct Capacity {
     /// Past and future sales events and holidays, as a table: ds, event.
     #[arg(long, value_name = "FILE")]
     events: Option<PathBuf>,
+    /// Name columns of --events, as comma-separated NAME=COLUMN, such as ds=Day,event=Campaign.
+    #[arg(long, value_name = "NAME=COLUMN", value_delimiter = ',', value_parser = crate::cli::reading::pair, requires = "events")]
+    events_map: Vec<(String, String)>,
     /// Add a country's public holidays to the events: cn (with its make-up working days), us or uk.
     #[arg(long, value_name = "COUNTRY")]
     holidays: Option<Calendar>,
@@ -159,16 +162,18 @@ pub fn run(args: &Capacity, lang: Lang) -> Result<(), Failure> {
             "--target：可延后处理的工作，时限至少为一小时，如 90/4h"
         ))));
     }
-    let (mut history, channels, mut input) = history::read_with_aht(&args.history, &args.read, args.aht.is_some(), lang)?;
+    let history::Past { queues: mut history, stated, mut input, .. } =
+        history::read(&args.history, &args.read, args.aht.is_some(), false, lang)?;
     history::keep_live(&mut history, &mut input);
-    let is_voice = |id: &str| channel_of(id, channels.get(id).map_or("", String::as_str)) == Some(Channel::Voice);
+    let is_voice = |id: &str| channel_of(id, stated.get(id).map_or("", |own| &own.channel)) == Some(Channel::Voice);
     if args.deferred && history.iter().any(|(series, _)| is_voice(&series.id)) {
         return Err(calls_cannot_wait(lang));
     }
     let checked =
         history.into_iter().map(|(series, handled)| Ok((super::forecast::checked(series, &args.history, args.sparse)?, handled)));
     let mut history = checked.collect::<Result<history::Queues, Failure>>()?;
-    let mut events = args.events.as_deref().map(|path| read_events(path, &args.read, lang)).transpose()?.unwrap_or_default();
+    let mut events =
+        args.events.as_deref().map(|path| read_events(path, &args.read, &args.events_map, lang)).transpose()?.unwrap_or_default();
     let last = history.iter().filter_map(|(series, _)| series.days.keys().next_back().copied()).max().unwrap_or(DayNumber(0));
     let first = args.begin.unwrap_or(DayNumber(last.0 + 7 - last.weekday() as i64));
     let ahead = first..=DayNumber(first.0 + 7 * i64::from(args.weeks) - 1);

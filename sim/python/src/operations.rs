@@ -7,9 +7,10 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use tidegate_exchange::row::{IntervalRow, series_names};
+use tidegate_exchange::internal::work_of_row;
+use tidegate_exchange::row::{IntervalRow, Label, series_names};
 use tidegate_plan::exchange::write_roster;
-use tidegate_plan::internal::WholeOutcome;
+use tidegate_plan::internal::{WholeOutcome, Work, staff_described, staff_log};
 use tidegate_plan::{Planner, backtest, solve, staff};
 use tidegate_sim::calibrate::scenario::ordinary_day;
 use tidegate_sim::calibrate::{DayNumber, History};
@@ -28,20 +29,71 @@ const PATHS: usize = 1_000;
 #[derive(Deserialize)]
 #[serde(tag = "operation", rename_all = "snake_case")]
 enum Operation {
-    Erlang { queues: Vec<Queue> },
-    Staff { table: Hints, options: staff::Options },
-    Forecast { table: Hints, request: Forecast },
-    Capacity { table: Hints, request: Box<Capacity> },
-    Calibrate { table: Hints, states: Option<States>, seed: u64 },
-    Backtest { table: Hints, states: Option<States>, fit_weeks: Option<u32>, within_s: f64, replications: u32, seed: u64 },
-    CheckRoster { table: Hints, scenario: Box<WholeScenario>, shrinkage: Option<f64>, max_occupancy: Option<f64> },
-    ParseScenario { file: String, text: String },
-    ReadWorkbook { file: String, name: String },
-    CheckScenario { scenario: Box<WholeScenario> },
-    SetVolumes { table: Hints, scenario: Box<WholeScenario> },
-    Simulate { scenario: Box<WholeScenario>, sha256: String, shard: (u64, u64) },
-    Merge { shards: Vec<String> },
-    Plan { scenario: Box<WholeScenario>, shrinkage: Option<f64>, max_occupancy: Option<f64>, fte_hours: f64 },
+    Erlang {
+        queues: Vec<Queue>,
+    },
+    Staff {
+        table: Hints,
+        options: staff::Options,
+        chat: bool,
+    },
+    Forecast {
+        table: Hints,
+        request: Forecast,
+    },
+    Capacity {
+        table: Hints,
+        request: Box<Capacity>,
+    },
+    Calibrate {
+        table: Hints,
+        states: Option<States>,
+        seed: u64,
+    },
+    Backtest {
+        table: Hints,
+        states: Option<States>,
+        fit_weeks: Option<u32>,
+        rolling: bool,
+        within_s: f64,
+        replications: u32,
+        seed: u64,
+    },
+    CheckRoster {
+        table: Hints,
+        scenario: Box<WholeScenario>,
+        shrinkage: Option<f64>,
+        max_occupancy: Option<f64>,
+    },
+    ParseScenario {
+        file: String,
+        text: String,
+    },
+    ReadWorkbook {
+        file: String,
+        name: String,
+    },
+    CheckScenario {
+        scenario: Box<WholeScenario>,
+    },
+    SetVolumes {
+        table: Hints,
+        scenario: Box<WholeScenario>,
+    },
+    Simulate {
+        scenario: Box<WholeScenario>,
+        sha256: String,
+        shard: (u64, u64),
+    },
+    Merge {
+        shards: Vec<String>,
+    },
+    Plan {
+        scenario: Box<WholeScenario>,
+        shrinkage: Option<f64>,
+        max_occupancy: Option<f64>,
+        fte_hours: f64,
+    },
 }
 
 #[derive(Deserialize)]
@@ -78,7 +130,10 @@ pub fn run(request: &str, bytes: Vec<u8>, crew: &dyn Crew) -> Result<String> {
             let rows = running.map(|(row, queue)| erlang(queue).with_context(|| format!("row {row}")));
             serde_json::to_string(&rows.collect::<Result<Vec<_>>>()?)?
         }
-        Operation::Staff { table, options } => with_notes(Table::new(bytes, table)?, |table| staffed(table, &options, crew))?,
+        Operation::Staff { table, options, chat } => with_notes(Table::new(bytes, table)?, |table| {
+            table.take_for_calls(!chat && options.concurrency.unwrap_or(1) == 1 && options.slow_down.len() < 2);
+            staffed(table, &options, crew)
+        })?,
         Operation::Forecast { table, request } => with_notes(Table::new(bytes, table)?, |table| forecast(&request, table, crew))?,
         Operation::Capacity { table, request } => with_notes(Table::new(bytes, table)?, |table| request.run(table))?,
         Operation::Calibrate { table, states, seed } => with_notes(Table::with_states(bytes, table, states)?, |table| {
@@ -86,13 +141,17 @@ pub fn run(request: &str, bytes: Vec<u8>, crew: &dyn Crew) -> Result<String> {
             let busiest = fitted.arrivals.rates.iter().max_by(|a, b| a.mean.iter().sum::<f64>().total_cmp(&b.mean.iter().sum()));
             Ok(json!({ "scenario": busiest.and_then(|rates| ordinary_day(rates.weekday, &fitted).ok()), "fitted": fitted }))
         })?,
-        Operation::Backtest { table, states, fit_weeks, within_s, replications, seed } => {
+        Operation::Backtest { table, states, fit_weeks, rolling, within_s, replications, seed } => {
             with_notes(Table::with_states(bytes, table, states)?, |table| {
                 let (mut log, mut options) = (History::default(), backtest::Options::default());
                 (options.fit_weeks, options.within_s, options.interval_s) = (fit_weeks, within_s, table.interval_s()?);
                 (options.replications, options.seed) = (replications, seed);
                 table.read_calls(&mut log)?;
-                Ok(backtest::backtest(&log, &options, crew)?)
+                Ok(if rolling {
+                    json!(backtest::rolling(&log, &options, crew)?)
+                } else {
+                    json!(backtest::backtest(&log, &options, crew)?)
+                })
             })?
         }
         Operation::CheckRoster { table, scenario, shrinkage, max_occupancy } => {
@@ -164,7 +223,8 @@ fn erlang(queue: &Queue) -> Result<Value> {
 
 fn staffed(table: &mut Table, options: &staff::Options, crew: &dyn Crew) -> Result<staff::Staffed> {
     if table.is_call_log()? {
-        return Ok(staff::staff_fitted(&table.fit(options.seed)?, options, crew)?);
+        let whole = table.fit(options.seed)?;
+        return Ok(staff_log(&whole, table.latest(options.seed, crew)?.as_ref(), options, crew)?);
     }
     table.ignore_handle_times(options.aht_s.is_some());
     let rows = table.rows()?;
@@ -179,7 +239,13 @@ fn staffed(table: &mut Table, options: &staff::Options, crew: &dyn Crew) -> Resu
         [interval.day_cv, interval.interval_cv] = row.variation().map(Option::unwrap_or_default);
         Ok(interval)
     };
-    Ok(staff::staff(&rows.iter().map(interval).collect::<Result<Vec<_>>>()?, options, crew)?)
+    let mut work = BTreeMap::new();
+    for row in &rows {
+        if !work.contains_key(&name(row)) || !work_of_row(row).is_empty() {
+            work.insert(name(row), tables::work(&name(row), row.label(Label::Channel), work_of_row(row))?);
+        }
+    }
+    Ok(staff_described(&rows.iter().map(interval).collect::<Result<Vec<_>>>()?, &work, options, crew)?.0)
 }
 
 fn forecast(request: &Forecast, table: &mut Table, crew: &dyn Crew) -> Result<Vec<Value>> {
@@ -188,6 +254,7 @@ fn forecast(request: &Forecast, table: &mut Table, crew: &dyn Crew) -> Result<Ve
     let (mut history, last) = request.past.series(table)?;
     let events = request.past.events(&history, begin.unwrap_or(DayNumber(last.0 + 1)), request.days.into(), table)?;
     irregular_days(&mut history, &events, begin.unwrap_or(DayNumber(last.0 + 1)), false, table);
+    let work = table.work(crew)?;
     let mut rows = Vec::new();
     for (series, handled) in history.into_iter().take_while(|_| !crew.stopped()) {
         let (first, days) = (begin.unwrap_or(DayNumber(last.0 + 1)), request.days.into());
@@ -205,13 +272,16 @@ fn forecast(request: &Forecast, table: &mut Table, crew: &dyn Crew) -> Result<Ve
         let open = ahead.paths.days.iter().filter(|day| ahead.model.weekday[day.weekday()] > 0.0);
         let unseen = open.filter_map(|day| events.get(day)).filter(|name| !ahead.model.events.contains_key(*name));
         table.notes.extend(unseen.map(|name| format!("assumed: {name} is not in the history, and is like an ordinary day")));
+        let own = work.get(&series.id).cloned().unwrap_or_default();
+        let cells: BTreeMap<&str, String> =
+            Work::COLUMNS.into_iter().zip(own.cells()).filter(|(_, text)| !text.is_empty()).collect();
         let aht = AhtModel::fit(&handled, series.step_s, first);
         for ((day, expected), quantiles) in ahead.paths.days.iter().zip(&ahead.expected).zip(&ahead.quantiles) {
             for (interval, (offered, [q05, q25, q50, q75, q95])) in expected.iter().zip(quantiles).enumerate() {
                 let start = series.at(*day, interval);
                 let aht_s = aht.as_ref().map(|aht| aht.at(*day, u64::from(start.of_day_ms() / 1_000)));
                 rows.push(json!({ "queue": series.id, "start": written(start), "interval_s": series.step_s, "offered": offered,
-                    "aht_s": aht_s, "q05": q05, "q25": q25, "q50": q50, "q75": q75, "q95": q95,
+                    "aht_s": aht_s, "work": cells, "q05": q05, "q25": q25, "q50": q50, "q75": q75, "q95": q95,
                     "day_cv": ahead.model.day_variance.sqrt(), "interval_cv": ahead.model.interval_variance.sqrt() }));
             }
         }

@@ -2,18 +2,23 @@
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use serde::Deserialize;
+use std::collections::BTreeMap;
 use std::io::Cursor;
 use tidegate_exchange::history::{Handled, History, fill_closed, remove_ended};
 use tidegate_exchange::intake::{Reading, Sink};
+use tidegate_exchange::internal::{channels, work_of_series};
 use tidegate_exchange::problem::Language;
 use tidegate_exchange::row::IntervalRow;
 use tidegate_exchange::table::{Decimal, Options, Source, Understood};
-use tidegate_exchange::{ContactHistory, Kind, book, calls, intervals, roster, sheet, states};
+use tidegate_exchange::{Channel, ContactHistory, Kind, book, calls, intervals, roster, sheet, states};
 use tidegate_plan::exchange::ROSTER_BYTES_MAX;
+use tidegate_plan::internal::{FittedLog, KEPT_DAYS, Work, logged_queues};
 use tidegate_sim::calibrate::read::{self, Limits, Mapping, ReadReport, Zone};
 use tidegate_sim::calibrate::{Calibration, Tally, calibrate};
 use tidegate_sim::forecast::series::Series;
+use tidegate_sim::internal::Latest;
 use tidegate_sim::kernel::Streams;
+use tidegate_sim::run::Crew;
 use tidegate_sim::scenario::Scenario;
 
 /// The interval by which a call log is counted, unless another is given.
@@ -48,6 +53,12 @@ pub struct Table {
     states: Option<Box<(Self, Vec<String>)>>,
     /// What was left out or assumed.
     pub notes: Vec<String>,
+    /// The channel of each queue of a call log that has one.
+    channels: BTreeMap<String, Channel>,
+    /// What interval rows say of each queue's work.
+    work: BTreeMap<String, Work>,
+    /// The latest days of a call log.
+    log: Option<tidegate_sim::calibrate::History>,
 }
 
 impl Table {
@@ -58,8 +69,21 @@ impl Table {
         options.decimal = hints.is_frame.then_some(Decimal::Point);
         options.unit = hints.unit.as_deref().map(str::parse).transpose().context("unit")?;
         (options.only_workload, options.one_channel) = (true, true);
-        options.map.clone_from(&hints.columns);
-        Ok(Self { source: Source::new(Cursor::new(bytes), &hints.name), options, hints, states: None, notes: Vec::new() })
+        options.asks = true;
+        // A name such as `Direction:Inc` is a column's value, and stands beside its meaning.
+        let (values, columns): (Vec<_>, Vec<_>) = hints.columns.iter().cloned().partition(|(name, _)| name.contains(':'));
+        options.map = columns;
+        options.values = values.iter().map(|(cell, meaning)| format!("{cell}={meaning}").parse()).collect::<Result<_, _>>()?;
+        Ok(Self {
+            source: Source::new(Cursor::new(bytes), &hints.name),
+            options,
+            hints,
+            states: None,
+            notes: Vec::new(),
+            channels: BTreeMap::new(),
+            work: BTreeMap::new(),
+            log: None,
+        })
     }
 
     pub fn with_states(mut bytes: Vec<u8>, hints: Hints, states: Option<States>) -> Result<Self> {
@@ -107,9 +131,9 @@ impl Table {
     /// Volumes by interval, or a call log, as one series for each queue.
     pub fn history(&mut self) -> Result<Vec<(Series, Handled)>> {
         if self.is_call_log()? {
-            let mut history = ContactHistory::new(self.interval_s()?).context("the interval must divide a day")?;
+            let history = ContactHistory::new(self.interval_s()?).context("the interval must divide a day")?;
             self.options.one_channel = false;
-            self.read_calls(&mut history)?;
+            let history = self.read_latest(history)?.0;
             let gaps = history.gaps().into_iter();
             self.notes
                 .extend(gaps.map(|(first, last)| format!("assumed: {} to {} is missing from the log", first.date(), last.date())));
@@ -117,6 +141,11 @@ impl Table {
         }
         let mut history = History::default();
         self.read_into(&mut history)?;
+        let channels = history.channels();
+        for (queue, cells) in work_of_series(&history) {
+            let work = work(&queue, channels.get(&queue).map_or("", String::as_str), &cells)?;
+            self.work.insert(queue, work);
+        }
         let mut series = history.into_series();
         if fill_closed(&mut series) {
             self.notes.push(
@@ -146,6 +175,7 @@ impl Table {
         let (report, understood) =
             calls::read(&mut self.source, &self.options, &mapping, &Zone::default(), Limits::default(), sink)?;
         self.note(&understood);
+        self.channels = channels(&understood).iter().cloned().collect();
         if report.rejected > 0 {
             let findings: Vec<String> = report.findings.iter().map(ToString::to_string).collect();
             bail!("{} rows cannot be read; correct or drop them\n{}", report.rejected, findings.join("\n"));
@@ -153,10 +183,40 @@ impl Table {
         Ok(report)
     }
 
+    /// The same, keeping the days that agents are fitted on.
+    fn read_latest<S: read::Sink>(&mut self, sink: S) -> Result<(S, ReadReport)> {
+        let mut latest = Latest::new(sink, KEPT_DAYS);
+        let report = self.read_calls(&mut latest)?;
+        let (sink, log) = latest.into_parts();
+        self.log = Some(log);
+        Ok((sink, report))
+    }
+
+    /// The fit of the latest days, once a call log has been read.
+    pub fn latest(&self, seed: u64, crew: &dyn Crew) -> Result<Option<FittedLog>> {
+        Ok(self.log.as_ref().map(|log| FittedLog::new(log, seed, crew)).transpose()?.flatten())
+    }
+
+    /// Each queue's work, once the history has been read.
+    pub fn work(&self, crew: &dyn Crew) -> Result<BTreeMap<String, Work>> {
+        let Some(log) = &self.log else { return Ok(self.work.clone()) };
+        let is = |channel: Channel| move |queue: &str| self.channels.get(queue) == Some(&channel);
+        let mut work = logged_queues(log, is(Channel::Chat), is(Channel::Mail), crew)?;
+        for (queue, channel) in &self.channels {
+            let own = work.remove(queue).unwrap_or_default();
+            work.insert(queue.clone(), own.on_channel(*channel == Channel::Voice, *channel == Channel::Mail));
+        }
+        Ok(work)
+    }
+
+    /// Agents have one contact at a time, unless a channel column says that the contacts are chats.
+    pub fn take_for_calls(&mut self, is_so: bool) {
+        self.options.calls_unless_told = is_so;
+    }
+
     pub fn fit(&mut self, seed: u64) -> Result<Calibration> {
         let interval_s = self.interval_s()?;
-        let mut tally = Tally::new(interval_s);
-        let report = self.read_calls(&mut tally)?;
+        let (tally, report) = self.read_latest(Tally::new(interval_s))?;
         Ok(calibrate(tally, interval_s, report, &Streams::seeded(seed))?)
     }
 
@@ -165,6 +225,13 @@ impl Table {
         self.note(&plain.understood);
         Ok(plain)
     }
+}
+
+/// A queue's work, from its channel and the cells that describe it.
+pub fn work(queue: &str, channel: &str, cells: &[(&str, String)]) -> Result<Work> {
+    let work = Work::from_cells(cells).map_err(|column| anyhow!("{queue}: {column}: this value is not valid"))?;
+    let channel = Channel::of(channel);
+    Ok(work.on_channel(channel == Some(Channel::Voice), channel == Some(Channel::Mail)))
 }
 
 /// A row's contacts and their AHT in seconds.

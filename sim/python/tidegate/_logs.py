@@ -90,6 +90,7 @@ def backtest(
     log: Frame | str | os.PathLike[str],
     *,
     fit_weeks: int | None = None,
+    rolling: bool = False,
     within_s: float = 20,
     agent_states: Frame | str | os.PathLike[str] | None = None,
     available: Sequence[str] = (),
@@ -102,12 +103,15 @@ def backtest(
     threads: int | None = None,
     frames: Library | None = None,
 ) -> Backtest:
-    """Fits the first weeks of a call log, by default its first half, and predicts the rest by simulation, Erlang C and Erlang A."""
+    """Fits the first weeks of a call log, by default its first half, and predicts the rest by simulation, Erlang C and Erlang A.
+
+    With ``rolling``, each week is predicted from the two before it, and ``result`` has the weeks, months and bands of load.
+    """
     library = choose(frames, log)
     data, hints = read_table(log, interval_s, dates, columns, unit)
     data, states = _with_states(data, agent_states, available, dates)
     options = {"fit_weeks": fit_weeks, "within_s": within_s, "replications": replications, "seed": seed}
-    result = call_on_table("backtest", data, threads, table=hints, states=states, **options)
+    result = call_on_table("backtest", data, threads, table=hints, states=states, rolling=rolling, **options)
 
     def rows(of: Row) -> list[Row]:
         return [{"metric": metric} | {model: _value(of, model, metric) for model in _MODELS} for metric in _METRICS]

@@ -90,6 +90,7 @@ def staff(
     max_occupancy: float | None = None,
     concurrency: int | None = None,
     slow_down: Sequence[float] = (),
+    chat: bool = False,
     pool: bool = False,
     fte_hours: float = 40,
     hourly_cost: float | None = None,
@@ -107,7 +108,8 @@ def staff(
     """Agents by interval, as ``tidegate staff`` finds them, from volumes and AHT by interval or from a call log.
 
     The columns erlang_c, erlang_a and simulated hold each method's agents. The columns fte and cost add up to the period's.
-    ``columns`` names what the reader does not recognise, such as ``{"offered": "NCO"}``.
+    ``columns`` names what the reader does not recognise, such as ``{"offered": "NCO"}``, or a value, such as
+    ``{"Direction:Inc": "inbound"}``. With ``chat``, the contacts of a log without a channel column are chats.
     With ``target=None`` only ``max_asa_s`` and ``max_abandonment`` are targets. With ``deferred`` the contacts can wait, as e-mail
     can, for opening hours such as ``open="Mon-Fri 09:00-18:00"``, and a ``backlog`` is cleared in ``backlog_days`` open days.
     A conversation may have several ``turns`` of one AHT each, which come ``reply_after_s`` after an answer and wait for its agent
@@ -142,7 +144,7 @@ def staff(
         "replications": replications,
         "seed": seed,
     }
-    result = call_on_table("staff", data, threads, table=hints, options=options)
+    result = call_on_table("staff", data, threads, table=hints, options=options, chat=chat)
     methods = [name for name, total in result["totals"].items() if total]
     rows: list[Row] = result["intervals"]
     for row in rows:
@@ -195,7 +197,9 @@ def forecast(
     rows: list[Row] = call_on_table("forecast", data, table=hints, request=request)
     aht = ["aht_s"] if any(row["aht_s"] is not None for row in rows) else []
     names = ["queue", "start", "interval_s", "offered", *aht, "q05", "q25", "q50", "q75", "q95", "day_cv", "interval_cv"]
-    return to_frame([row | {"start": _local(row["start"])} for row in rows], names, library)
+    work = list(dict.fromkeys(name for row in rows for name in row["work"]))
+    rows = [row | dict.fromkeys(work) | row["work"] | {"start": _local(row["start"])} for row in rows]
+    return to_frame(rows, names + work, library)
 
 
 def capacity(

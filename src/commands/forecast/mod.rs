@@ -10,16 +10,15 @@ mod node;
 pub mod text;
 
 use super::history::Client;
-use super::readers::Input;
 use super::{plan, print_json, simulate};
 use crate::beside::Beside;
-use crate::cli::reading::dialect_or_date;
+use crate::cli::reading::{dialect_or_date, pair};
 use crate::cli::{IntervalFile, RunningNode};
 use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use clap::Args;
-use history::{Channels, Queues};
+use history::{Descriptions, Past};
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::io::{BufWriter, Write};
@@ -48,7 +47,7 @@ const INTERVAL_HELP: &str =
 #[command(
     mut_arg("from", |from| from.value_parser(dialect_or_date).value_name("DIALECT|DATE").help(FROM_HELP)),
     mut_arg("interval", |interval| interval.help(INTERVAL_HELP)),
-    mut_arg("at", |at| at.conflicts_with_all(["columns", "map", "sheet", "encoding", "hour", "skip_bad", "filters", "unit"]))
+    mut_arg("at", |at| at.conflicts_with_all(["columns", "map", "sheet", "encoding", "hour", "skip_bad", "filters", "values", "unit", "chat"]))
 )]
 pub struct Forecast {
     /// Past volumes by interval, call logs or ticket exports; several files form one history.
@@ -64,6 +63,9 @@ pub struct Forecast {
     /// Treat intervals without a row as zero contacts instead of missing data.
     #[arg(long)]
     pub sparse: bool,
+    /// The contacts of a call log without a channel column are chats, of which an agent may have several at once.
+    #[arg(long)]
+    pub chat: bool,
     /// Forecast only this queue; repeat for each queue.
     #[arg(long = "queue", value_name = "NAME")]
     pub queues: Vec<String>,
@@ -79,6 +81,9 @@ pub struct Forecast {
     /// Past and future special days, as a table: ds, event. An event is expected to repeat its past effect.
     #[arg(long, value_name = "FILE")]
     pub events: Option<PathBuf>,
+    /// Name columns of --events, as comma-separated NAME=COLUMN, such as ds=Day,event=Campaign.
+    #[arg(long, value_name = "NAME=COLUMN", value_delimiter = ',', value_parser = pair, requires = "events")]
+    pub events_map: Vec<(String, String)>,
     /// Add a country's public holidays to the events: cn (with its make-up working days), us or uk.
     #[arg(long, value_name = "COUNTRY")]
     pub holidays: Option<Calendar>,
@@ -89,6 +94,9 @@ pub struct Forecast {
     /// ones.
     #[arg(long, value_name = "FILE")]
     pub answer: Option<PathBuf>,
+    /// Name columns of --answer in the same way.
+    #[arg(long, value_name = "NAME=COLUMN", value_delimiter = ',', value_parser = pair, requires = "answer")]
+    pub answer_map: Vec<(String, String)>,
     /// Scenario whose arrivals and AHT are replaced by the forecast, matched by queue name; needs --output.
     #[arg(long, value_name = "SCENARIO", requires = "output")]
     pub scenario: Option<PathBuf>,
@@ -124,11 +132,20 @@ pub fn date(text: &str) -> Result<DayNumber, String> {
 }
 
 pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
-    let (history, channels, input) = series(args, lang)?;
-    let (mut series, handled): (Vec<_>, Vec<_>) = history.into_iter().unzip();
-    let mut events =
-        args.events.as_deref().map(|path| inputs::read_events(path, &args.read, lang)).transpose()?.unwrap_or_default();
-    let answer = args.answer.as_deref().map(|path| inputs::read_answer(path, &args.read, lang)).transpose()?.unwrap_or_default();
+    let mut past = series(args, lang)?;
+    let (mut series, handled): (Vec<_>, Vec<_>) = std::mem::take(&mut past.queues).into_iter().unzip();
+    let mut events = args
+        .events
+        .as_deref()
+        .map(|path| inputs::read_events(path, &args.read, &args.events_map, lang))
+        .transpose()?
+        .unwrap_or_default();
+    let answer = args
+        .answer
+        .as_deref()
+        .map(|path| inputs::read_answer(path, &args.read, &args.answer_map, lang))
+        .transpose()?
+        .unwrap_or_default();
     let answer_for = |series: &Series| names_of(series).iter().find_map(|name| answer.get(name));
     if let (Some(path), false) = (&args.answer, series.iter().any(|series| answer_for(series).is_some())) {
         let (names, known) = (listed(answer.keys()), listed(series.iter().map(|series| &series.id)));
@@ -146,6 +163,7 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
     let mut notes =
         inputs::add_holidays(args.holidays, &mut events, series.iter(), first..=DayNumber(first.0 + days as i64 - 1), lang);
     notes.extend(inputs::irregular_days(series.iter_mut(), &events, first, false, lang));
+    notes.extend(series.iter().flat_map(|series| inputs::level_notes(series, &events, first, lang)));
     let streams = Streams::seeded(args.seed);
     let mut forecasts = Vec::new();
     for (series, handled) in series.iter().zip(&handled) {
@@ -162,7 +180,7 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
         sample_days(path, &forecasts)?;
     }
     if let (None, Some(path)) = (&args.scenario, &args.output) {
-        write_intervals(path, args, &forecasts, &channels, first, lang)?;
+        write_intervals(path, args, &forecasts, &past.describe(args.chat)?, first, lang)?;
     }
     if let (Some(from), Some(to), Some(scenario)) = (&args.scenario, &args.output, &mut scenario) {
         put(from, scenario.base_mut(), &forecasts, args.keep_aht, lang)?;
@@ -171,11 +189,13 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
     }
     if args.json {
         return print_json(
-            &input.added_to(json!({ "notes": notes, "series": forecasts.iter().map(|of| of.json(&events)).collect::<Vec<_>>() })),
+            &past
+                .input
+                .added_to(json!({ "notes": notes, "series": forecasts.iter().map(|of| of.json(&events)).collect::<Vec<_>>() })),
         );
     }
     let mut out = BufWriter::new(std::io::stdout().lock());
-    let printed = out.write_all(input.text_with(&notes, lang).as_bytes());
+    let printed = out.write_all(past.input.text_with(&notes, lang).as_bytes());
     let printed = printed.and_then(|()| forecasts.iter().try_for_each(|of| text::print(of, args, &events, lang, &mut out)));
     super::heard(printed.and_then(|()| out.flush()))
 }
@@ -186,13 +206,14 @@ fn names_of(series: &Series) -> [String; 2] {
 }
 
 /// The history's series, those that were asked for.
-fn series(args: &Forecast, lang: Lang) -> Result<(Queues, Channels, Input), Failure> {
-    let (mut all, channels, mut input) = match Client::of(&args.node, args.tenant, lang)? {
-        Some(client) => (node::read(&client, args, lang)?, Channels::new(), Input::default()),
-        None => history::read_with_aht(&args.history, &args.read, false, lang)?,
+fn series(args: &Forecast, lang: Lang) -> Result<Past, Failure> {
+    let mut past = match Client::of(&args.node, args.tenant, lang)? {
+        Some(client) => Past { queues: node::read(&client, args, lang)?, ..Past::default() },
+        None => history::read(&args.history, &args.read, false, args.chat, lang)?,
     };
+    let mut all = std::mem::take(&mut past.queues);
     if args.queues.is_empty() {
-        history::keep_live(&mut all, &mut input);
+        history::keep_live(&mut all, &mut past.input);
     }
     for name in &args.queues {
         if !all.iter().any(|(series, _)| names_of(series).contains(name)) {
@@ -204,7 +225,7 @@ fn series(args: &Forecast, lang: Lang) -> Result<(Queues, Channels, Input), Fail
         .into_iter()
         .filter(|(series, _)| args.queues.is_empty() || names_of(series).iter().any(|name| args.queues.contains(name)));
     let wanted = wanted.map(|(series, handled)| Ok((checked(series, &args.sources(), args.sparse)?, handled)));
-    Ok((wanted.collect::<Result<_, Failure>>()?, channels, input))
+    Ok(Past { queues: wanted.collect::<Result<_, Failure>>()?, ..past })
 }
 
 /// Refuses a series that spans too many days, and fills the gaps of a sparse one.
@@ -298,7 +319,7 @@ fn write_intervals(
     path: &Path,
     args: &Forecast,
     forecasts: &[Forecasted<'_>],
-    channels: &Channels,
+    described: &Descriptions,
     first: DayNumber,
     lang: Lang,
 ) -> Result<(), Failure> {
@@ -314,7 +335,7 @@ fn write_intervals(
     }
     let beside = Beside::new(path)?;
     let failed = || format!("{} cannot be written", path.display());
-    let queues: Vec<Volumes> = forecasts.iter().map(|forecast| Volumes::of(forecast, channels)).collect();
+    let queues: Vec<Volumes> = forecasts.iter().map(|forecast| Volumes::of(forecast, described)).collect();
     forecast_csv(&queues, first, beside.create()?).with_context(failed)?;
     beside.take_place()
 }

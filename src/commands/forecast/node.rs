@@ -48,7 +48,7 @@ struct Row {
 #[derive(Default)]
 struct Volumes {
     intervals: Vec<(i64, i64)>,
-    queues: BTreeMap<String, BTreeMap<i64, Counts>>,
+    queues: BTreeMap<(String, String), BTreeMap<i64, Counts>>,
 }
 
 pub fn read(client: &Client, args: &Forecast, lang: Lang) -> Result<Vec<(Series, Handled)>, Failure> {
@@ -58,7 +58,8 @@ pub fn read(client: &Client, args: &Forecast, lang: Lang) -> Result<Vec<(Series,
     if volumes.queues.is_empty() {
         return Err(Failure::Input(anyhow!("{}: no contact asked for an agent in this range; check --from and --to", client.at)));
     }
-    let file = interval_file(&volumes.intervals, &volumes.queues, &period.zone).context("the intervals cannot be written")?;
+    let file =
+        interval_file(&volumes.intervals, &volumes.queues, |_, _| None, &period.zone).context("the intervals cannot be written")?;
     let (mut source, mut history) = (Source::new(Cursor::new(file), &client.at), History::default());
     let reading = Reading { zone: args.read.zone.clone(), ..Reading::default() };
     let read = tidegate_exchange::intervals::read(&mut source, &reading, &Options::default(), &mut history);
@@ -95,7 +96,7 @@ fn volumes(client: &Client, period: &Period, minutes: u32, today: bool) -> Resul
                 // An open contact that has a queue has asked for an agent too.
                 let (offered, handled) = (row.offered + row.open, row.handled.min(row.offered));
                 let counts = Counts { offered, handled, handle_s: row.aht_s.map(|aht_s| aht_s * handled as f64) };
-                volumes.queues.entry(queue).or_default().insert(start, counts);
+                volumes.queues.entry((queue, String::new())).or_default().insert(start, counts);
             }
         }
     }

@@ -34,11 +34,14 @@ pub(super) fn read(args: &Plan, scenario: &Scenario, lang: Lang) -> Result<Terms
         options.first_day = Some(book.planned.start.local_s().div_euclid(86_400));
         if let Some(sheet) = book.people_sheet.filter(|_| args.people.is_none()) {
             let file = TableFile { sheet: Some(sheet), ..TableFile::default() };
-            people(&args.scenario, &file, scenario, &mut options, &mut rostering, lang)?;
+            people(&args.scenario, &file.options(), scenario, &mut options, &mut rostering, lang)?;
         }
     }
     if let Some(path) = &args.people {
-        people(path, &args.table, scenario, &mut options, &mut rostering, lang)?;
+        // With a roster, the explained values are the roster's.
+        let has_roster = args.roster.is_some() || args.keep.is_some();
+        let file = TableFile { values: if has_roster { Vec::new() } else { args.table.values.clone() }, ..args.table.clone() };
+        people(path, &file.mapped(&args.people_map), scenario, &mut options, &mut rostering, lang)?;
         if options.people.is_empty() {
             let words = lang.say("no agents are listed (write one row per agent)", "没有列出坐席（每名坐席一行）");
             return Err(Failure::Input(anyhow!("{}: {words}", path.display())));
@@ -55,14 +58,14 @@ pub(super) fn read(args: &Plan, scenario: &Scenario, lang: Lang) -> Result<Terms
 /// Reads the people table into the options and the patterns.
 fn people(
     path: &Path,
-    file: &TableFile,
+    file: &tidegate_exchange::table::Options,
     scenario: &Scenario,
     options: &mut Options,
     rostering: &mut Rostering,
     lang: Lang,
 ) -> Result<(), Failure> {
     let known = [&CONTRACT_COLUMNS[..], &PATTERN_COLUMNS[..]].concat();
-    let rows = readers::table(path, file, &known, lang, |table| {
+    let rows = readers::table(path, (file, "people-map"), &known, lang, |table| {
         let mut columns = vec![Some(table.require(known[0])?)];
         for names in &known[1..] {
             columns.push(table.column(names)?);

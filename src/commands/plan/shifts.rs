@@ -77,7 +77,7 @@ pub(super) fn read_file<T>(
     let mut defaults = Defaults::default();
     (defaults.offset_s, defaults.date) = roster_day(scenario);
     defaults.group = scenario.group.first().filter(|_| scenario.group.len() == 1).map(|group| group.name.clone());
-    let plain = readers::roster(file, &args.table, &defaults, lang)?;
+    let plain = readers::roster(file, &args.table.mapped(&args.map), &defaults, lang)?;
     read(scenario, &file.display().to_string(), &plain.text).map_err(|mut faults| {
         faults.0.iter_mut().for_each(|fault| fault.line = plain.line_in_file(fault.line));
         Failure::Input(anyhow!("{faults}"))

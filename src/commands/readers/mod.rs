@@ -8,12 +8,11 @@ mod refusal;
 pub use progress::Readers;
 pub use tidegate_workforce::internal::forecast::Input;
 
-use super::intervals::told;
-use crate::cli::reading::{AgentStates, CallLog, IntervalFile, RecordFormat, TableFile};
+use crate::cli::reading::{AgentStates, CallLog, IntervalFile, RecordFormat};
 use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
-use refusal::refused;
+use refusal::{refused, refused_table};
 use std::fs::File;
 use std::io::{BufReader, Seek};
 use std::path::{Path, PathBuf};
@@ -174,9 +173,12 @@ impl Readers {
     ) -> Result<(ReadReport, Input), Failure> {
         let mut input = Input::default();
         if let Some(path) = &agents.agent_states {
-            let options = log.table.for_another_file().options();
-            let read = states::read(&mut source(path)?, &options, &agents.available, &log.clock(), sink);
-            let (rows, understood) = read.map_err(|error| told(error, lang))?;
+            let mut options = log.table.for_another_file().mapped(&agents.states_map);
+            options.values.clone_from(&agents.states_value);
+            let mut source = source(path)?;
+            let read = states::read(&mut source, &options, &agents.available, &log.clock(), sink);
+            let flags = ["states-map", "states-value"];
+            let (rows, understood) = read.map_err(|error| refused_table(error, &mut source, &options, flags, lang))?;
             understood.lines(lang.language()).iter().for_each(|line| self.says(line));
             input.add_whole(path.display().to_string(), rows, understood);
         }
@@ -273,18 +275,17 @@ impl Readers {
     }
 }
 
-/// Reads any other table with `read`. `known` has the possible names of each column.
+/// Reads any other table with `read`. `flag` is the option that maps its columns, and `known` has the possible names of each.
 pub fn table<T>(
     path: &Path,
-    file: &TableFile,
+    (options, flag): (&Options, &str),
     known: &[&[&str]],
     lang: Lang,
     read: impl FnOnce(&mut Table<'_>) -> Result<T, ReadError>,
 ) -> Result<T, Failure> {
     let mut source = source(path)?;
-    let mut table = source.table(&file.options(), known).map_err(|error| told(error, lang))?;
-    let value = read(&mut table).map_err(|error| told(error, lang))?;
-    let understood = table.understood();
+    let read = source.table(options, known).and_then(|mut table| Ok((read(&mut table)?, table.understood())));
+    let (value, understood) = read.map_err(|error| refused_table(error, &mut source, options, [flag, "value"], lang))?;
     if !understood.is_plain() {
         show(&understood, lang);
     }
@@ -292,8 +293,10 @@ pub fn table<T>(
 }
 
 /// A roster file as the CSV that the planner checks.
-pub fn roster(path: &Path, file: &TableFile, defaults: &roster::Defaults, lang: Lang) -> Result<roster::Plain, Failure> {
-    let plain = roster::read(&mut source(path)?, &file.options(), defaults, ROSTER_BYTES_MAX).map_err(|error| told(error, lang))?;
+pub fn roster(path: &Path, options: &Options, defaults: &roster::Defaults, lang: Lang) -> Result<roster::Plain, Failure> {
+    let mut source = source(path)?;
+    let read = roster::read(&mut source, options, defaults, ROSTER_BYTES_MAX);
+    let plain = read.map_err(|error| refused_table(error, &mut source, options, ["map", "value"], lang))?;
     if !plain.understood.is_plain() {
         show(&plain.understood, lang);
     }

@@ -6,7 +6,7 @@ use crate::say::Lang;
 use anyhow::anyhow;
 use std::collections::BTreeSet;
 use tidegate_exchange::intake::{ReadError, Reading};
-use tidegate_exchange::problem::Problem;
+use tidegate_exchange::problem::{Fault, Problem};
 use tidegate_exchange::table::{Options, Source};
 use tidegate_exchange::{Remedies, remedies};
 use tidegate_report::html::visible;
@@ -15,13 +15,9 @@ const COLUMNS_SHOWN: usize = 60;
 
 pub fn refused(error: ReadError, source: &mut Source, reading: &Reading, options: &Options, lang: Lang) -> Failure {
     let ReadError::Fault(fault) = &error else { return told(error, lang) };
-    let Remedies { columns, ways, .. } = remedies(fault, source, reading, options);
-    let mut lines = vec![fault.told(lang.language())];
-    if matches!(fault.problem, Problem::Header | Problem::Mapping | Problem::Column | Problem::Which) && !columns.is_empty() {
-        let more = if columns.len() > COLUMNS_SHOWN { ", …" } else { "" };
-        let shown: Vec<String> = columns.iter().take(COLUMNS_SHOWN).map(|name| name.chars().take(60).collect()).collect();
-        lines.push(format!("{}{}{more}", lang.say("The file's columns: ", "文件中的列："), shown.join(", ")));
-    }
+    let found = remedies(fault, source, reading, options);
+    let mut lines = explained(fault, &found, "value", lang);
+    let ways = found.ways;
     lines.extend(match ways.len() {
         0 => None,
         1 => Some(
@@ -46,6 +42,43 @@ pub fn refused(error: ReadError, source: &mut Source, reading: &Reading, options
         );
         lines.push(advice.to_owned());
     }
+    failure(&lines)
+}
+
+/// The same for a table that is neither volumes nor a call log. `flags` are the options that map its columns and its values.
+pub fn refused_table(error: ReadError, source: &mut Source, options: &Options, flags: [&str; 2], lang: Lang) -> Failure {
+    let ReadError::Fault(fault) = &error else { return told(error, lang) };
+    let mut lines = explained(fault, &remedies(fault, source, &Reading::default(), options), flags[1], lang);
+    if fault.problem == Problem::Column {
+        let name = if fault.field.is_empty() { "NAME" } else { &fault.field };
+        lines.push(lang.say("Replace COLUMN with the file's name for it:", "请把 COLUMN 换成文件中的列名：").to_owned());
+        lines.push(format!("  {}", command(&[(flags[0], format!("{name}=COLUMN"))])));
+    }
+    failure(&lines)
+}
+
+/// The error, with the file's columns or with the mapping of its unknown values, which `flag` takes.
+fn explained(fault: &Fault, found: &Remedies, flag: &str, lang: Lang) -> Vec<String> {
+    let Remedies { columns, values, meanings, .. } = found;
+    let mut lines = vec![fault.told(lang.language())];
+    if matches!(fault.problem, Problem::Header | Problem::Mapping | Problem::Column | Problem::Which) && !columns.is_empty() {
+        let more = if columns.len() > COLUMNS_SHOWN { ", …" } else { "" };
+        let shown: Vec<String> = columns.iter().take(COLUMNS_SHOWN).map(|name| name.chars().take(60).collect()).collect();
+        lines.push(format!("{}{}{more}", lang.say("The file's columns: ", "文件中的列："), shown.join(", ")));
+    }
+    if !values.is_empty() {
+        let way: Vec<_> = values.iter().map(|value| (flag, format!("{}:{value}=MEANING", fault.field))).collect();
+        lines.push(format!(
+            "{}{}",
+            lang.say("Replace each MEANING with one of: ", "请把每个 MEANING 换成以下之一："),
+            meanings.join(", ")
+        ));
+        lines.push(format!("  {}", command(&way)));
+    }
+    lines
+}
+
+fn failure(lines: &[String]) -> Failure {
     Failure::Input(anyhow!(lines.iter().map(|line| visible(line)).collect::<Vec<_>>().join("\n")))
 }
 

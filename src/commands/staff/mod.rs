@@ -9,23 +9,27 @@ use super::columns::aligned;
 use super::crew::Threads;
 use super::readers::Input;
 use super::{heard, print_json, readers};
-use crate::cli::reading::AgentStates;
+use crate::cli::reading::{AgentStates, CallLog};
 use crate::cli::{IntervalFile, values};
 use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use clap::{Args, ValueEnum};
 use files::Format;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 use std::path::PathBuf;
-use tidegate_exchange::Kind;
 use tidegate_exchange::intervals::UNDATED;
 use tidegate_exchange::row::IntervalRow;
+use tidegate_exchange::{Channel, Kind};
 use tidegate_plan::OpeningHours;
+use tidegate_plan::backtest::BacktestError;
+use tidegate_plan::internal::{FittedLog, Work, staff_described, staff_log};
 use tidegate_plan::staff::{self, Deferred, Interval, Method, Options, StaffError, Staffed};
-use tidegate_sim::calibrate::{Calibration, DayNumber, Tally, calibrate};
+use tidegate_sim::calibrate::read::Sink;
+use tidegate_sim::calibrate::{Calibration, DayNumber, History, Tally, calibrate};
 use tidegate_sim::erlang::units::Goal;
+use tidegate_sim::internal::Latest;
 use tidegate_sim::kernel::Streams;
 use tidegate_workforce::internal::forecast::{self as shared, View, staff_intervals, staff_refusal};
 
@@ -76,6 +80,9 @@ pub struct Staff {
     /// Maximum occupancy, such as 85%.
     #[arg(long, value_parser = values::share)]
     max_occupancy: Option<f64>,
+    /// The contacts of a call log without a channel column are chats; fit how many an agent handles at once.
+    #[arg(long)]
+    chat: bool,
     /// Chats that an agent handles at once.
     #[arg(long, value_name = "CHATS", value_parser = clap::value_parser!(u16).range(1..=i64::from(staff::CONCURRENCY_MAX)))]
     concurrency: Option<u16>,
@@ -127,6 +134,8 @@ pub struct Staff {
     states: AgentStates,
 }
 
+type WorkByQueue = BTreeMap<String, Work>;
+
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Choice {
     ErlangC,
@@ -140,26 +149,11 @@ pub fn run(args: &Staff, lang: Lang) -> Result<(), Failure> {
     let mut notes = Vec::new();
     let crew = || Threads::new(args.threads, 0, None);
     let (crew, staffed, input) = if readers::kind(&args.files[0], &args.read, lang)? == Kind::Calls {
-        let (fitted, input) = fit(args, lang)?;
+        let (fitted, log, input) = fit(args, lang)?;
         notes.push(match lang {
             Lang::En => format!("A typical week, fitted to {} contacts from {} to {}.", fitted.asked, fitted.from, fitted.until),
             Lang::Zh => format!("平常的一周，根据 {} 至 {} 的 {} 个会话拟合。", fitted.from, fitted.until, fitted.asked),
         });
-        if let Some(share) =
-            fitted.presence.as_ref().map(|presence| (presence.break_share * 100.0).round()).filter(|share| *share >= 1.0)
-        {
-            notes.push(match lang {
-                Lang::En => format!("Agents in the log spent {share} % of their shifts on breaks; include that in --shrinkage."),
-                Lang::Zh => format!("记录中坐席有 {share} % 的班次时间在小休；请计入 --shrinkage。"),
-            });
-        }
-        if fitted.slow_down.is_some() && args.concurrency.is_none() && args.slow_down.is_empty() {
-            let warning = lang.say(
-                "Agents' contacts overlap in the log, so they are taken for chats. For calls, give --concurrency 1.",
-                "记录中坐席的会话有重叠，因此按在线会话处理。如果是电话，请给出 --concurrency 1。",
-            );
-            notes.push(warning.to_owned());
-        }
         if !staff::shows_daily_variation(&fitted) {
             let warning = lang.say(
                 "The log is too short to show how volumes vary from day to day, so the plan has no margin for that; two weeks are enough.",
@@ -168,12 +162,24 @@ pub fn run(args: &Staff, lang: Lang) -> Result<(), Failure> {
             notes.push(warning.to_owned());
         }
         let crew = crew();
-        let staffed = staff::staff_fitted(&fitted, &options, &crew);
+        let latest = FittedLog::new(&log, args.seed, &crew).map_err(|error| match error {
+            BacktestError::Cancelled => refused(StaffError::Cancelled, lang),
+            error => Failure::Input(error.into()),
+        })?;
+        let agents = latest.as_ref().and_then(|latest| latest.agents.as_ref()).filter(|agents| agents.pauses.is_some());
+        match agents.filter(|_| !args.deferred && args.concurrency.unwrap_or(1) == 1 && args.slow_down.len() < 2) {
+            Some(agents) => notes.extend(shared::agents_note(agents, lang.into())),
+            None => notes.extend(breaks_note(&fitted, lang)),
+        }
+        let staffed = staff_log(&fitted, latest.as_ref(), &options, &crew);
         (crew, staffed, input)
     } else {
-        let (intervals, input) = intervals(args, &options, lang)?;
+        let (intervals, work, input) = intervals(args, &options, lang)?;
         let crew = crew();
-        let staffed = staff::staff(&intervals, &options, &crew);
+        let staffed = staff_described(&intervals, &work, &options, &crew).map(|(staffed, pools)| {
+            notes.extend(shared::pool_notes(&pools, lang.into()));
+            staffed
+        });
         if intervals.iter().any(|interval| interval.day_cv > 0.0 || interval.interval_cv > 0.0) {
             let note = lang.say(
                 "Volumes vary around this forecast. The simulation allows for that; Erlang C and Erlang A do not.",
@@ -253,7 +259,17 @@ fn outputs(args: &Staff, lang: Lang) -> Result<Vec<(PathBuf, Format)>, Failure> 
     named.chain(args.report.iter().map(|path| (path, Some(Format::Html)))).map(check).collect()
 }
 
-fn fit(args: &Staff, lang: Lang) -> Result<(Calibration, Input), Failure> {
+/// For a log whose pauses are not simulated.
+fn breaks_note(fitted: &Calibration, lang: Lang) -> Option<String> {
+    let share = fitted.presence.as_ref().map(|presence| (presence.break_share * 100.0).round()).filter(|share| *share >= 1.0)?;
+    Some(match lang {
+        Lang::En => format!("Agents in the log spent {share} % of their shifts on breaks; include that in --shrinkage."),
+        Lang::Zh => format!("记录中坐席有 {share} % 的班次时间在小休；请计入 --shrinkage。"),
+    })
+}
+
+/// The fit of the whole log, and its latest days.
+fn fit(args: &Staff, lang: Lang) -> Result<(Calibration, History, Input), Failure> {
     let bad = |en, zh| Err(Failure::Input(anyhow!(lang.say(en, zh))));
     if !args.queue.is_empty() {
         return bad(
@@ -262,11 +278,29 @@ fn fit(args: &Staff, lang: Lang) -> Result<(Calibration, Input), Failure> {
         );
     }
     let interval_s = call_log_interval_s(&args.read, lang)?;
-    let mut tally = Tally::new(interval_s);
-    let (report, mut input) = readers::calls(&args.files, &args.read.call_log()?, &args.states, &mut tally, lang)?;
-    let fitted = calibrate(tally, interval_s, report, &Streams::seeded(args.seed)).map_err(|error| Failure::Input(error.into()))?;
+    let mut sink = Latest::new(Tally::new(interval_s), shared::KEPT_DAYS);
+    let how = CallLog { chat: args.chat, ..args.read.call_log()? };
+    let (report, mut input) = readers::calls(&args.files, &how, &args.states, &mut sink, lang)?;
+    let (mut tally, mut log) = sink.into_parts();
+    let fit = |tally: &Tally| {
+        calibrate(tally.clone(), interval_s, report.clone(), &Streams::seeded(args.seed))
+            .map_err(|error| Failure::Input(error.into()))
+    };
+    let mut fitted = fit(&tally)?;
+    // A node's log has overlaps only where its policy allows them.
+    let has_chats = args.files[0].is_dir() || input.channels().values().any(|channel| *channel == Channel::Chat);
+    let is_told = args.chat || args.concurrency.is_some_and(|chats| chats > 1) || args.slow_down.len() > 1;
+    if fitted.slow_down.is_some() && !has_chats && !is_told {
+        tally.one_at_a_time();
+        log.one_at_a_time();
+        fitted = fit(&tally)?;
+        input.assume(
+            "agents handle one contact at a time, although their contacts overlap in the log; for chats, give --chat".into(),
+            "记录中坐席的会话有重叠，但仍按每次只接待一个计算；如果是在线会话，请给出 --chat".into(),
+        );
+    }
     super::calibrate::note_rare_weekdays(&fitted, &mut input);
-    Ok((fitted, input))
+    Ok((fitted, log, input))
 }
 
 /// The interval by which a call log is counted: `--interval`, or half an hour.
@@ -281,7 +315,7 @@ pub(super) fn call_log_interval_s(read: &IntervalFile, lang: Lang) -> Result<u32
     ))))
 }
 
-fn intervals(args: &Staff, options: &Options, lang: Lang) -> Result<(Vec<Interval>, Input), Failure> {
+fn intervals(args: &Staff, options: &Options, lang: Lang) -> Result<(Vec<Interval>, WorkByQueue, Input), Failure> {
     if args.states.agent_states.is_some() {
         let words =
             lang.say("--agent-states needs a call log, not volumes by interval", "--agent-states 需要通话记录，而不是分时段来量");
@@ -297,8 +331,9 @@ fn intervals(args: &Staff, options: &Options, lang: Lang) -> Result<(Vec<Interva
         )));
     }
     rows.retain(|row| args.queue.is_empty() || args.queue.iter().any(|name| name == row.queue()));
-    let intervals = staff_intervals(&rows, options, args.read.zone.is_some(), &mut input, lang.into());
-    Ok((intervals.map_err(|refusal| Failure::Input(anyhow!(refusal)))?, input))
+    let found = staff_intervals(&rows, options, args.read.zone.is_some(), &mut input, lang.into());
+    let (intervals, work) = found.map_err(|refusal| Failure::Input(anyhow!(refusal)))?;
+    Ok((intervals, work, input))
 }
 
 pub(super) fn calls_cannot_wait(lang: Lang) -> Failure {

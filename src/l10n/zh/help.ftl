@@ -42,6 +42,10 @@ common =
     .decimal = 1,234 和 1.234 这类数字的小数符号：point 小数点，comma 逗号；文件本身能确定时无需指定
     .map = 指明未能识别的列，格式为以逗号分隔的 NAME=COLUMN，如 offered=来话,aht=均长
     .skip-bad = 跳过无效的行，而不是中止
+    .value = 指明单元格取值的含义，如 方向:来电=inbound；可重复给出
+    .states-map = 指明 --agent-states 中的列，格式为以逗号分隔的 NAME=COLUMN。NAME 可为：agent state start end duration
+    .states-value = 指明某个状态的含义，如 状态:待命=available 或 状态:辅导=away；可重复给出
+    .events-map = 指明 --events 中的列，格式为以逗号分隔的 NAME=COLUMN，如 ds=日子,event=大促
     .where = 只使用符合条件的行，如 Queue=Sales|Support 或 Direction!=Outbound；可重复给出
     .unit = 纯数字时长的单位：ms、s、min 或 h。默认取表头中的单位；没有时，若数值合理则按秒计
     .mapping = 从 --save-mapping 保存的文件读取列、筛选、单位、日期和时区等选项
@@ -376,6 +380,8 @@ tidegate-plan = 求出满足场景服务目标的人力配置和班次
     .why = 按原因分解所需人数：针对某个时段（10:30）、某个坐席组，不带值则针对整个计划
     .order = 按此顺序计算 --why 的各项原因，而不是对所有顺序取平均。以逗号分隔：randomness、abandonment、pooling、concurrency、variation、shrinkage；未列出的排在最后
     .output = 写出已配置人力的场景，可直接用于 `simulate`；`plan` 表定义了班次类型时包含排班
+    .map = 指明 --roster 或 --keep 中的列，格式为以逗号分隔的 NAME=COLUMN，如 agent=员工,start=起,end=止
+    .people-map = 以同样方式指明 --people 中的列
     .roster = 不做规划，而是评估其他工具的班表（表格：agent、group、activity、start、end）
     .shrinkage = 计薪时间中无法接待会话的比例，如 30%；取代各坐席组自己的损耗
     .max-occupancy = 任一时段的占用率上限，如 85%
@@ -424,7 +430,7 @@ tidegate-calibrate = 根据您的会话或话务记录，拟合到达率、处�
     .tenant = 配合 --at：租户编号；有多个租户时必须指定
     .records = 按时间排序的记录：文件，或已停止节点的数据目录
     .format = 记录的格式：bank 银行话务记录，csv 表格（CSV、XLSX、Parquet，或 Asterisk 的 queue_log 和 CDR），journal 节点日志；默认自动识别
-    .map = 以逗号分隔的 NAME=COLUMN 指明未能识别的列。NAME 可为：time date class outcome wait_s answered handle_s talk_s hold_s wrap_s ended agent customer priority。用 served=VALUE|VALUE、abandoned=、left= 和 high= 映射单元格的值
+    .map = 以逗号分隔的 NAME=COLUMN 指明未能识别的列。NAME 可为：time date class outcome wait_s answered handle_s talk_s hold_s wrap_s total_s（含等待）ended agent customer priority direction。用 served=VALUE|VALUE、abandoned=、left= 和 high= 映射单元格的值
     .zone = 客服中心所在的时区，用于换算 UTC 时间戳，如 Asia/Shanghai、Europe/Berlin 或 +08:00；默认为 UTC
     .hour = 夏令时结束时重复的两个小时保留哪一个：first 回拨前，second 回拨后
     .interval = 每周话务曲线的时段长度（分钟）
@@ -447,6 +453,8 @@ tidegate-forecast = 根据历史数据，按时段预测会话量
     .from = 输入格式：generic、genesys、calabrio、iex、connect、connect-history 或 forecast；默认根据首行识别。配合 --at 时为第一天，如 2026-09-01，或 RFC 3339 时间
     .interval = 时段长度（分钟），用于文件未注明的情况。配合 --at 时可为 5、15、30（默认）、60 或 1440
     .history = 按时段的历史来量、通话记录或工单导出文件；多个文件合为一份历史
+    .chat = 没有渠道列的通话记录中，会话均为在线会话，坐席可同时接待多个
+    .answer-map = 以同样方式指明 --answer 中的列
     .sparse = 将没有数据行的时段视为零，而不是缺失
     .queue = 只预测此技能组；可多次指定
     .days = 预测天数；默认为一周，或场景的长度
@@ -512,6 +520,7 @@ tidegate-erlang = 用 Erlang B、C 或 A 公式计算单个技能组的人力和
     .check = 不做计算，而是用参考值表校验公式，并显示每列的最大误差
 
 tidegate-staff = 根据预测或通话记录计算各时段所需坐席
+    .chat = 没有渠道列的通话记录中，会话均为在线会话；据此拟合坐席同时接待的数量
     .files = 分时段的来量和 AHT，或通话记录：CSV、TSV、XLSX 或 Parquet
     .target = 每个时段的服务水平目标：80/20 表示 80 % 在 20 秒内接通；没有其他目标时默认为 80/20
     .max-asa = 平均应答速度（ASA）上限，如 30（秒）或 2min
@@ -539,7 +548,9 @@ tidegate-staff = 根据预测或通话记录计算各时段所需坐席
 
 tidegate-backtest = 用自己的通话记录检验仿真器以及 Erlang C 和 A
     .files = 通话记录，每个会话一行，须含坐席列；多个文件视为同一份记录
-    .fit-weeks = 用记录开头的几周拟合，其余用于预测；默认为前一半
+    .fit-weeks = 用记录开头的几周拟合，其余用于预测；默认为前一半，配合 --rolling 时为两周
+    .rolling = 每周均由前两周预测，并按周、按月、按负荷显示误差
+    .chat = 没有渠道列的记录中，会话均为在线会话；没有等待时长的记录中，时间即坐席接入的时间
     .within = 服务水平的时间阈值，如 20（秒）或 2min
     .days = 同时显示每个预测日
     .reps = 每个预测日的重复次数
