@@ -51,3 +51,6 @@ export function times(startMs: number, endMs: number, zone: string): string {
 }
 
 export const hours = (value: Metric): string => (typeof value === "number" ? shared("in-hours", { n: Math.round(value * 100) / 100 }) : UNKNOWN);
+
+/** A target's threshold, or the deadline of mail. */
+export const threshold = (withinS: number): string => (withinS >= 3_600 ? hours(withinS / 3_600) : shared("in-seconds", { n: withinS }));

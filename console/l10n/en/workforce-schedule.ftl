@@ -183,7 +183,10 @@ remove-shift = Remove the shift
 
 ## Results
 simulated-level = Simulated service level
-target = Target { $share } in { $seconds } s
+target = Target { $share } in { $within }
+queue-target = Target
+share-within = { $share } in { $within }
+level-interval = 90% interval: { $low } – { $high }
 simulated = Simulated
 was = Was { $value }
 paid-hours = Paid hours

@@ -168,7 +168,10 @@ remove-shift = 移除班次
 
 ## Results
 simulated-level = 模拟服务水平
-target = 目标 { $seconds } 秒内 { $share }
+target = 目标 { $within }内 { $share }
+queue-target = 目标
+share-within = { $within }内 { $share }
+level-interval = 90% 区间：{ $low } – { $high }
 simulated = 模拟值
 was = 修改前 { $value }
 paid-hours = 计薪工时

@@ -10,12 +10,14 @@ import { visible } from "../../lib/text";
 import { Button } from "../../ui/button";
 import { Badge, Loading, Notice, toast } from "../../ui/feedback";
 import { Card, Field } from "../../ui/layout";
+import { queueName, useCatalog } from "../../ui/names";
 import { Dialog } from "../../ui/overlay";
 import { api, type Schemas } from "../api";
 import { Failure } from "../../ui/failure";
 import { IntervalChart } from "../interval-chart";
 import { type Job, JobProgress, useJob } from "../job";
 import { hours } from "../time";
+import { harms } from "./harms";
 import { t } from "./messages";
 
 type Proposal = Schemas["WorkforceProposal"];
@@ -45,6 +47,15 @@ function Effect({ proposal: { before, after, paid_hours } }: { proposal: Proposa
       {paid_hours > 0 && <><dt>{t("day-paid")}</dt><dd>+{hours(paid_hours)}</dd></>}
     </dl>
   );
+}
+
+function Harms({ proposal: { before, after } }: { proposal: Proposal }): VNode | null {
+  const catalog = useCatalog();
+  const lines = harms(before.queues, after.queues).map(({ queue, metric, ...values }) => {
+    const text = metric === "wait_s" ? seconds : percent;
+    return <li data-harmed={queue}>{t(`day-harm-${metric}`, { queue: queueName(catalog, queue), before: text(values.before), after: text(values.after) })}</li>;
+  });
+  return lines.length > 0 ? <Notice><strong>{t("day-harms")}</strong><ul class="day-list">{lines}</ul></Notice> : null;
 }
 
 function Review({ proposal, today, assumptions, onChange, onClose }: Shared & { proposal: Proposal; onClose(): void }): VNode {
@@ -81,6 +92,7 @@ function Review({ proposal, today, assumptions, onChange, onClose }: Shared & { 
         <>
           {effect.warnings.length > 0 && <Notice><strong>{t("day-warnings")}</strong><ul class="day-list">{effect.warnings.map((one) => <li>{visible(one)}</li>)}</ul></Notice>}
           <Effect proposal={effect} />
+          <Harms proposal={effect} />
           <IntervalChart
             label={t("day-level-ahead")}
             zone={today.zone}
@@ -126,6 +138,7 @@ export function Proposals({ children, ...shared }: Shared & { children: Componen
                 {proposal.warnings.length > 0 && <Badge tone="warn">{t("day-warned", { n: proposal.warnings.length })}</Badge>}
               </header>
               <Effect proposal={proposal} />
+              <Harms proposal={proposal} />
               <ul class="day-list hint">
                 {proposal.lines.slice(0, LINES_SHOWN).map((line) => <li>{visible(line)}</li>)}
                 {proposal.lines.length > LINES_SHOWN && <li>{t("day-more", { n: proposal.lines.length - LINES_SHOWN })}</li>}

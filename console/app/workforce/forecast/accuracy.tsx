@@ -16,6 +16,7 @@ import { href } from "../registry";
 import { dayLabel } from "../time";
 import { t } from "./messages";
 import { type Chosen, dayRange, lastDay, Lines, Name, QueuePicker, signedPercent, useZoom, WithVersion } from "./parts";
+import { Simulator } from "./simulator";
 
 type Errors = Schemas["WorkforceForecastErrors"];
 
@@ -73,10 +74,11 @@ function Shown({ version, picker }: Chosen): VNode {
           </div>
         </>
       )}
+      <Simulator />
     </Page>
   );
 }
 
 export const AccuracyPage = ({ parts }: { parts: string[] }): VNode => (
-  <WithVersion page="accuracy" id={parts[0]}>{(chosen) => <Shown key={chosen.version.id} {...chosen} />}</WithVersion>
+  <WithVersion page="accuracy" id={parts[0]} rest={<Simulator />}>{(chosen) => <Shown key={chosen.version.id} {...chosen} />}</WithVersion>
 );

@@ -134,6 +134,10 @@ export function DataPage({ parts }: { parts: string[] }): VNode {
         {list.data.files.map((one) => <option key={one.id} value={one.id}>{`${visibleName(one.name)} · ${dayTime(one.created_ms, one.zone)}`}</option>)}
       </select>
       <IconButton icon={Trash2} label={t("delete-file")} disabled={!file || busy} onClick={() => setDialog("delete")} />
+      {file?.summary.is_readable && !file.found.is_call_log && !file.summary.is_from_node && (
+        <Button id="use-as-forecast" title={t("use-as-forecast-hint")} disabled={busy}
+          onClick={() => forecasting.start(() => api.post<Job>("forecasts", { data: id, is_own: true }))}>{t("use-as-forecast")}</Button>
+      )}
       <Button id="next" kind="primary" icon={ArrowRight} disabled={!file?.summary.is_readable || busy}
         onClick={() => forecasting.start(() => api.post<Job>("forecasts", { data: id }))}>{t("next-forecast")}</Button>
     </>

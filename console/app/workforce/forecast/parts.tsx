@@ -71,11 +71,13 @@ interface VersionProps {
   page: "forecast" | "staffing" | "accuracy";
   /** By default the newest. */
   id?: string;
+  /** The part of the page that needs no forecast, shown while there is none. */
+  rest?: ComponentChildren;
   children(chosen: Chosen): ComponentChildren;
 }
 
 /** Shows a page about one forecast version, or says how to make the first. */
-export function WithVersion({ page, id, children }: VersionProps): VNode {
+export function WithVersion({ page, id, rest, children }: VersionProps): VNode {
   const { data, error, reload } = useLoad(() => api.get<Schemas["WorkforceForecastList"]>("forecasts"), [id]);
   const version = data?.forecasts.find((one) => !id || one.id === id);
   if (!data || !version) {
@@ -89,6 +91,7 @@ export function WithVersion({ page, id, children }: VersionProps): VNode {
             <Button kind="primary" onClick={() => navigate(href(hasOthers ? page : "data"))}>{t(hasOthers ? "show-newest" : "start-with-data")}</Button>
           </Empty>
         )}
+        {data && rest}
       </Page>
     );
   }

@@ -6,11 +6,12 @@ import { submitted } from "../../lib/hooks";
 import { visibleName } from "../../lib/text";
 import { Advanced, binder, CheckField, LinesField, NumberField, type Option, SelectField, TextField } from "../../settings/form";
 import { Button } from "../../ui/button";
-import { Card, Table } from "../../ui/layout";
+import { Card } from "../../ui/layout";
+import { Mapping, type UnknownValues } from "../../ui/mapping";
 import type { Schemas } from "../api";
 import { t } from "./messages";
-import { Lines, Name } from "./parts";
-import { type FileColumn, INTERVAL_ROLES, LOG_ROLES, type Reading, roleOf, withRole } from "./roles";
+import { Lines } from "./parts";
+import { INTERVAL_ROLES, LOG_ROLES, type Reading, roleOf, withRole } from "./roles";
 
 interface Props {
   file: Schemas["WorkforceData"];
@@ -19,7 +20,7 @@ interface Props {
   apply(reading: Reading): void;
 }
 
-const DURATIONS = ["aht", "avg_talk", "avg_hold", "avg_wrap", "handle_s", "talk_s", "hold_s", "wrap_s", "wait_s"];
+const DURATIONS = ["aht", "avg_talk", "avg_hold", "avg_wrap", "handle_s", "talk_s", "hold_s", "wrap_s", "wait_s", "total_s"];
 const UNITS: Record<number, string> = { 1: "ms", 1_000: "s", 60_000: "min", 3_600_000: "h" };
 const FORMATS: Option[] = [["genesys", "Genesys Cloud"], ["calabrio", "Calabrio"], ["iex", "NICE IEX"], ["connect-history", "Amazon Connect"]];
 const ENCODINGS = ["utf-8", "utf-16", "gb18030", "big5", "shift_jis", "windows-1252"];
@@ -32,7 +33,8 @@ function remedyText({ option, values }: Schemas["WorkforceReadingRemedy"]): stri
   if (option === "skip-bad") return t("skip-bad");
   const isChoice = ["dates", "decimal", "unit", "hour"].includes(option);
   const named = (value: string): string =>
-    value.replace(/(^|,)(date|time|offered|aht)=/g, (_, comma: string, role: string) => `${comma && " · "}${t(`holds-${role}`)}: `);
+    value.replace(/(^|,)(date|time|offered|aht|wait_s|handle_s)=/g, (_, comma: string, role: string) =>
+      `${comma && " · "}${t(role.endsWith("_s") ? `log-${role}` : `holds-${role}`)}: `);
   const parts = values.map(named);
   if (isChoice) parts.splice(-1, 1, `${t(`reading-${option}`)}: ${t(`choice-${option}-${values.at(-1)}`)}`);
   return visibleName(parts.join(" · "));
@@ -44,7 +46,7 @@ export function Problems({ file, busy, apply }: Props): VNode | null {
     <div class="notice bad stack" id="data-problems" role="alert">
       <strong>{t("unreadable")}</strong>
       <Lines lines={file.problems} />
-      <p>{t(file.found.remedies.length > 0 ? "choose-remedy" : "correct-below")}</p>
+      <p>{file.found.unknown_values ? t("explain-below") : t(file.found.remedies.length > 0 ? "choose-remedy" : "correct-below")}</p>
       <div class="row">
         {file.found.remedies.map((remedy) => <Button data-remedy={remedy.option} disabled={busy} onClick={() => apply(remedy.reading)}>{remedyText(remedy)}</Button>)}
       </div>
@@ -53,29 +55,25 @@ export function Problems({ file, busy, apply }: Props): VNode | null {
 }
 
 export function Columns({ file: { found, reading, summary }, busy, apply }: Props): VNode | null {
-  const roles = found.is_call_log ? LOG_ROLES : INTERVAL_ROLES;
-  const titleOf = (column: FileColumn): string => column.header || t("column-numbered", { n: found.columns.indexOf(column) + 1 });
-  function role(column: FileColumn): VNode {
-    const [value, at] = [roleOf(reading, column), found.columns.indexOf(column)];
-    return (
-      <select aria-label={t("use-of", { column: visibleName(titleOf(column)) })} data-column={at} value={value} disabled={busy}
-        onChange={(event) => apply(withRole(reading, found, at, event.currentTarget.value))}>
-        <option value="">{t(summary.is_readable || column.name === "-" ? "not-used" : "detect")}</option>
-        {roles.map((one) => <option key={one} value={one}>{t(found.is_call_log ? `log-${one}` : `holds-${one}`)}</option>)}
-        {value && !roles.includes(value) && <option value={value}>{visibleName(value)}</option>}
-      </select>
-    );
-  }
-  const unit = (column: FileColumn): string => (DURATIONS.includes(roleOf(reading, column)) ? t(`choice-unit-${UNITS[column.unit_ms ?? 1_000] ?? "s"}`) : "");
+  const roles = found.is_call_log ? LOG_ROLES.map((one): Option => [one, t(`log-${one}`)]) : INTERVAL_ROLES.map((one): Option => [one, t(`holds-${one}`)]);
+  const columns = found.columns.map((column) => {
+    const role = roleOf(reading, column);
+    const note = DURATIONS.includes(role) ? t(`choice-unit-${UNITS[column.unit_ms ?? 1_000] ?? "s"}`) : undefined;
+    return { ...column, role, note, isUndecided: !summary.is_readable && column.name !== "-" };
+  });
+  const asked = found.unknown_values;
+  const unknown: UnknownValues | null | undefined = asked && {
+    ...asked,
+    meanings: asked.meanings.map((one) => [one, t.has(`meaning-${one}`) ? t(`meaning-${one}`) : one]),
+    onExplain: (meanings) => apply({ ...reading, values: [...(reading.values ?? []), ...meanings.map(([value, meaning]) => `${asked.column}:${value}=${meaning}`)] }),
+  };
   if (found.columns.length === 0) return null;
   return (
     <Card title={t("columns")} lead={t(found.is_call_log ? "columns-of-log" : "columns-of-intervals")}>
-      <Table id="data-columns" caption={t("columns")} rows={found.columns} columns={[
-        { label: t("column"), cell: (column) => <strong><Name text={titleOf(column)} /></strong> },
-        { label: t("first-values"), cell: (column) => <span class="hint"><Name text={column.examples.join(" · ")} /></span> },
-        { label: t("used-as"), cell: role },
-        { label: t("unit"), cell: unit },
-      ]} />
+      <Mapping key={summary.id} id="data-columns" columns={columns} roles={roles} unknown={unknown} disabled={busy} onRole={(at, role) => apply(withRole(reading, found, at, role))} />
+      {found.is_call_log && (
+        <CheckField id="data-chat" label={t("reading-chat")} hint={t("option-hint", { flag: "--chat" })} value={reading.chat} disabled={busy} set={(chat) => apply({ ...reading, chat })} />
+      )}
       <div class="fields">
         <SelectField id="data-zone" label={t("zone")} hint={t("zone-hint")} options={zoneOptions()} value={reading.zone} disabled={busy}
           set={(zone) => zone && apply({ ...reading, zone })} />
@@ -107,6 +105,7 @@ export function MoreOptions({ file, busy, apply }: Props): VNode {
           <SelectField label={t("reading-hour")} {...flag("hour")} options={choices("hour", ["first", "second", "both"])} {...bind("hour")} />
         </div>
         <LinesField label={t("reading-filters")} hint={t("reading-filters-hint")} rows={2} {...bind("filters")} />
+        <LinesField label={t("reading-values")} hint={t("reading-values-hint")} rows={2} {...bind("values")} />
         <CheckField label={t("skip-bad")} {...flag("skip-bad")} {...bind("skip_bad")} />
         <CheckField label={t("sparse")} {...flag("sparse")} {...bind("sparse")} />
         <div class="row">

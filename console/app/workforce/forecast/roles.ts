@@ -10,7 +10,9 @@ export const INTERVAL_ROLES = [
   "interval_start", "date", "time", "queue", "channel", "offered", "handled", "abandoned", "aht", "avg_talk", "avg_hold", "avg_wrap",
   "handle_s", "talk_s", "hold_s", "wrap_s", "interval_min", "interval_s",
 ];
-export const LOG_ROLES = ["time", "date", "class", "outcome", "wait_s", "answered", "ended", "handle_s", "talk_s", "hold_s", "wrap_s", "agent", "customer"];
+export const LOG_ROLES = [
+  "time", "date", "class", "direction", "outcome", "wait_s", "answered", "ended", "handle_s", "talk_s", "hold_s", "wrap_s", "total_s", "agent", "customer",
+];
 const SKIPPED = "-";
 
 /** Commas separate the values of an option, and do not matter in a name. */

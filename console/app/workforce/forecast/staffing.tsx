@@ -21,6 +21,7 @@ import { type Job, JobProgress, useJob } from "../job";
 import { href } from "../registry";
 import { t } from "./messages";
 import { type Chosen, dayRange, decimal, lastDay, Lines, QueuePicker, useZoom, WithVersion } from "./parts";
+import { QueueTargets } from "./queues";
 
 type Saved = Schemas["WorkforceSavedTargets"];
 type Staffing = Schemas["WorkforceStaffing"];
@@ -83,6 +84,7 @@ function Answer({ staffing, level }: { staffing: Staffing; level?: number }): VN
         <IntervalChart tall label={t("agents-by-interval")} unit="count" {...axis} series={agents} />
         {staffing.warnings.length > 0 && <Notice><Lines lines={staffing.warnings} /></Notice>}
       </Card>
+      {staffing.notes.length > 0 && <Notice tone="plain"><Lines id="staffing-notes" lines={staffing.notes} /></Notice>}
       <Card title={t("service-by-interval")}>
         <IntervalChart label={t("service-by-interval")} unit="share" {...axis} level={level ? { y: level, label: t("target") } : undefined} series={[
           { label: t("metric-service_level"), values: cut(staffing.service_level), color: paletteColor(3), kind: "line" },
@@ -139,6 +141,10 @@ function Shown({ version, picker, first }: Chosen & { first: Saved }): VNode {
   }, [key]);
 
   const staffing = answer.key === key ? answer.staffing : undefined;
+  const names = queue ? [queue] : version.queues;
+  const levelOf = (name: string): number | undefined =>
+    [...(targets.queues ?? []), ...(answer.staffing?.queues ?? [])].find((one) => one.name === name && one.service_level)?.service_level ?? targets.service_level;
+  const [level, ...otherLevels] = new Set(names.map(levelOf));
   const isChanged = JSON.stringify(targets) !== JSON.stringify(saved.targets);
   async function save(): Promise<void> {
     if (!isChanged) return;
@@ -165,6 +171,7 @@ function Shown({ version, picker, first }: Chosen & { first: Saved }): VNode {
         <span class="hint">{`${dayRange(version.first, lastDay(version))} · ${version.zone}`}</span>
       </div>
       <Failure error={action.error ?? answer.error} />
+      <QueueTargets names={names} known={answer.staffing?.queues} targets={targets} set={setTargets} />
       <div class="forecast-split">
         <div class="stack">
           <form class="card stack" id="targets" ref={form} onSubmit={submitted(() => action.run(save))}>
@@ -176,7 +183,7 @@ function Shown({ version, picker, first }: Chosen & { first: Saved }): VNode {
           {staffing && staffing.total.method !== "simulated" && !job.isRunning && <Button id="simulate" onClick={simulate}>{t("simulate")}</Button>}
         </div>
         <div class={staffing ? "stack" : "stack forecast-outdated"} aria-busy={!staffing && !answer.error}>
-          {answer.staffing ? <Answer staffing={answer.staffing} level={targets.service_level} /> : !answer.error && <Loading />}
+          {answer.staffing ? <Answer staffing={answer.staffing} level={otherLevels.length > 0 ? undefined : level} /> : !answer.error && <Loading />}
         </div>
       </div>
     </Page>

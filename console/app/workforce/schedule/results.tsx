@@ -9,7 +9,7 @@ import { Card, type Column, Table, Tile, Tiles } from "../../ui/layout";
 import { gradeOf } from "../../ui/service-level";
 import { IntervalChart } from "../interval-chart";
 import { Scroller } from "../scroller";
-import { hours } from "../time";
+import { hours, threshold } from "../time";
 import type { Simulation } from "./editing";
 import { t } from "./messages";
 import type { Evaluated, Slot, View } from "./model";
@@ -28,9 +28,15 @@ export const toneOf = (level: Metric, target: number): Tone =>
 
 export function Headlines({ view, simulation: { result, before, isStale } }: Results): VNode {
   const [total, earlier] = [result?.evaluation.total, before?.evaluation.total];
+  const [low, high] = result?.evaluation.service_level_interval ?? [];
   function tile(name: keyof Service, label: string, write: (value: Metric) => string, tone?: Tone): VNode {
     const [now, then] = [write(total?.[name]), write(earlier?.[name])];
-    return <Tile name={name} label={label} value={now} tone={tone}>{earlier && now !== then ? t("was", { value: then }) : t("simulated")}</Tile>;
+    return (
+      <Tile name={name} label={label} value={now} tone={tone}>
+        {earlier && now !== then ? t("was", { value: then }) : t("simulated")}
+        {name === "service_level" && high !== undefined && <div id="level-interval">{t("level-interval", { low: percent(low), high: percent(high) })}</div>}
+      </Tile>
+    );
   }
   return (
     <div id="headlines" class="schedule-result" aria-busy={isStale} aria-live="polite" data-revision={result?.revision}>
@@ -75,16 +81,17 @@ export function Charts({ view, simulation, day }: Results & { day?: View["days"]
   );
 }
 
-export function Queues({ view, simulation }: Results): VNode | null {
+export function Queues({ simulation }: Pick<Results, "simulation">): VNode | null {
   const queues = simulation.result?.evaluation.queues ?? [];
   const columns: Column<Evaluated["evaluation"]["queues"][number]>[] = [
     { label: t("queue"), cell: ({ queue }) => <bdi>{visibleName(queue)}</bdi> },
     { label: t("metric-offered"), number: true, cell: ({ service }) => count(service.offered) },
-    { label: t("metric-service_level"), number: true, cell: ({ service }) => <Badge tone={toneOf(service.service_level, view.target)}>{percent(service.service_level)}</Badge> },
+    { label: t("queue-target"), number: true, cell: ({ target, within_s }) => t("share-within", { share: percent(target), within: threshold(within_s) }) },
+    { label: t("metric-service_level"), number: true, cell: ({ service, target }) => <Badge tone={toneOf(service.service_level, target)}>{percent(service.service_level)}</Badge> },
     { label: t("metric-abandonment"), number: true, cell: ({ service }) => percent(service.abandonment) },
     { label: t("metric-mean_wait_s"), number: true, cell: ({ service }) => seconds(service.wait_s) },
   ];
-  return queues.length > 1 ? <Card title={t("queues")}><Table id="by-queue" caption={t("queues")} columns={columns} rows={queues} /></Card> : null;
+  return queues.length > 0 ? <Card title={t("queues")}><Table id="by-queue" caption={t("queues")} columns={columns} rows={queues} /></Card> : null;
 }
 
 export function Breaches({ view, open }: { view: View; open?(slot: Slot): void }): VNode {

@@ -14,7 +14,7 @@ import { isLocal } from "../api";
 import { EqualCommand } from "../command";
 import { Failure } from "../../ui/failure";
 import { href } from "../registry";
-import { dayTime, shortDay } from "../time";
+import { dayTime, shortDay, threshold } from "../time";
 import { Actions, WeekPicker } from "./actions";
 import { Day } from "./day";
 import { type Editing, type Simulation, useEditing, useSimulation } from "./editing";
@@ -29,7 +29,7 @@ function Status({ view }: { view: View }): VNode {
   const draft = view.version > 0 ? t("draft-changes", { count: view.changes }) : t("draft");
   return (
     <p id="week-status" class="hint schedule-status" data-draft={view.is_draft}>
-      {!isLocal && <Badge tone={view.is_draft ? "warn" : "good"}>{view.is_draft ? draft : t("published")}</Badge>} {[t("target", { share: percent(view.target), seconds: view.within_s }), view.zone, published].filter(Boolean).join(" · ")}
+      {!isLocal && <Badge tone={view.is_draft ? "warn" : "good"}>{view.is_draft ? draft : t("published")}</Badge>} {[t("target", { share: percent(view.target), within: threshold(view.within_s) }), view.zone, published].filter(Boolean).join(" · ")}
     </p>
   );
 }
@@ -70,7 +70,7 @@ function Body({ view, editing, simulation, isReadOnly }: { view: View; editing: 
       </section>
       <Charts view={view} simulation={simulation} day={day} />
       {view.breaches.length > 0 && <Card id="breaches" title={t("breaches")}><Breaches view={view} open={open} /></Card>}
-      <Queues view={view} simulation={simulation} />
+      <Queues simulation={simulation} />
       {!isReadOnly && <EqualCommand title={t("command-build")} label={t("command-build-lead")} command={view.command} />}
       {!isReadOnly && <EqualCommand id="evaluation-command" title={t("command-simulate")} command={simulation.result?.command} />}
       {slot && <ShiftDialog view={view} slot={slot} apply={isReadOnly ? undefined : editing.apply} close={() => open(undefined)} />}
