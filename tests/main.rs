@@ -14,6 +14,7 @@ mod manuals;
 mod misleading_input;
 mod plan;
 mod plan_cases;
+mod plan_work;
 mod planner;
 mod planning_options;
 mod product;

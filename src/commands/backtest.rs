@@ -166,7 +166,8 @@ fn text(result: &library::Backtest, rolling: Option<&Rolling>, by_day: bool, lan
         Lang::En => format!("{en} {} to {}: {}, {} contacts.\n", of.from, of.until, lang.count(of.days, "day", "天"), of.offered),
         Lang::Zh => format!("{zh} {} 至 {}：{} 天，{} 个会话。\n", of.from, of.until, of.days, of.offered),
     };
-    let mut text = part("Fitted on", "拟合", &result.fitted) + &part("Predicted", "预测", &result.predicted) + "\n";
+    let fitted = if rolling.is_some() { String::new() } else { part("Fitted on", "拟合", &result.fitted) };
+    let mut text = fitted + &part("Predicted", "预测", &result.predicted) + "\n";
     text.extend(rolling.map(|rolling| rolling_text(rolling, lang)));
     if by_day {
         for (name, value, unit, _) in &metrics {

@@ -236,12 +236,13 @@ def test_backtest(reader):
     for month in Path(os.environ["TIDEGATE_DATA"], "anonymous-bank").glob("*.txt.gz"):
         (reader.home / month.name).symlink_to(month.resolve())
     printed = reader.run("--fit-weeks")
-    table = (manual.ROOT / f"docs/{reader.page}.md").read_text().split("| 59 predicted days, 68,691 calls")[1].replace("−", "-")
-    actual = re.findall(r"^\S.*, [%s] +(\S+)", printed, re.MULTILINE)
-    errors = re.findall(r"^  error, .*", printed, re.MULTILINE)
-    measured = " ".join(value + error for value, error in zip(actual, errors, strict=True))
-    number = re.compile(r"[-+]?\d+\.\d")
-    assert "59 days, 68691 contacts" in printed and number.findall(measured) == number.findall(table), printed
+    page = (manual.ROOT / f"docs/{reader.page}.md").read_text().replace("−", "-")
+    rows = re.findall(r"^\| [\w.]+ \| (\S+) % \| (\S+) \| (\S+) \| (\S+) \|$", page, re.MULTILINE)
+    assert len(rows) == 10 and "155 days, 176606 contacts" in printed, printed
+    for row in rows:
+        assert re.search(" +".join(map(re.escape, row)), printed), (row, printed)
+    coverage, width = re.search(r"cover (\d+) % of the weeks, and are (\S+) points", printed).groups()
+    assert f"cover {coverage} % of the 23 weeks, and are {width} points wide" in page
 
 
 @pytest.mark.nightly

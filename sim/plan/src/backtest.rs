@@ -10,8 +10,9 @@ mod rolling;
 pub use interval::Interval;
 pub use rolling::{Load, Rolling, WEEK_CONFIDENCE, Week, rolling};
 
-use crate::agents::Fit;
+use crate::agents::{FITTED_DAYS, Fit};
 use serde::Serialize;
+use std::collections::BTreeMap;
 use thiserror::Error;
 use tidegate_sim::calibrate::scenario::ScenarioError;
 use tidegate_sim::calibrate::{CalibrateError, DayNumber, History, Observed};
@@ -171,7 +172,7 @@ pub(crate) struct Prediction {
     skipped: Vec<String>,
 }
 
-/// Fits the start of the log and predicts the rest.
+/// Fits the start of the log and predicts the rest. If handle times drift in that part, only its last two weeks are fitted.
 ///
 /// # Errors
 /// [`BacktestError`].
@@ -186,12 +187,35 @@ pub fn backtest(log: &History, options: &Options, crew: &dyn Crew) -> Result<Bac
         return Err(BacktestError::TooShort { days: length });
     }
     let latest = &earlier[earlier.partition_point(|day| day.0 < split - interval::DAYS)..];
+    let earlier = since_drift(log, earlier, split);
     let fit = Fit::new(log, earlier, options.interval_s, options.seed, crew)?;
     crew.reckons(Some((latest.len() + later.len()) as u64 * u64::from(options.replications)));
     let tried = Prediction::of(log, &fit, latest, options, crew)?.days;
     let result = Prediction::of(log, &fit, later, options, crew)?.into_backtest(Days::of(log, earlier), &fit, options)?;
     let interval = Interval::around(result.total.predicted.simulated, Comparison::of_all(&tried).actual, &tried, 0.95);
     Ok(Backtest { interval, ..result })
+}
+
+/// The days before `end`, or only their last two weeks if the weeks' mean handle times differ by more than chance.
+fn since_drift<'d>(log: &History, days: &'d [DayNumber], end: i64) -> &'d [DayNumber] {
+    /// Of the variance between weeks to that which their contacts explain.
+    const DRIFT_RATIO: f64 = 4.0;
+    let mut weeks: BTreeMap<i64, [f64; 3]> = BTreeMap::new();
+    for (day, contacts) in log.days().filter(|(day, _)| day.0 < end) {
+        let [count, sum, squares] = weeks.entry((end - 1 - day.0) / 7).or_default();
+        for ms in contacts.iter().filter_map(Observed::service).map(|service| service.until.since(service.from) as f64) {
+            *count += 1.0;
+            *sum += ms;
+            *squares += ms * ms;
+        }
+    }
+    weeks.retain(|_, [count, ..]| *count > 0.0);
+    let [count, sum, squares] = [0, 1, 2].map(|at| weeks.values().map(|week| week[at]).sum::<f64>());
+    let explained: f64 = weeks.values().map(|[count, sum, _]| sum * sum / count).sum();
+    let between = (explained - sum * sum / count) / (weeks.len() as f64 - 1.0);
+    let drifts = weeks.len() > 2 && between > DRIFT_RATIO * (squares - explained) / count;
+    let last = days.last().map_or(end, |day| day.0);
+    &days[days.partition_point(|day| drifts && day.0 <= last - FITTED_DAYS)..]
 }
 
 /// The days on which somebody asked for an agent.

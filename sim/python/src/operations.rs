@@ -130,10 +130,9 @@ pub fn run(request: &str, bytes: Vec<u8>, crew: &dyn Crew) -> Result<String> {
             let rows = running.map(|(row, queue)| erlang(queue).with_context(|| format!("row {row}")));
             serde_json::to_string(&rows.collect::<Result<Vec<_>>>()?)?
         }
-        Operation::Staff { table, options, chat } => with_notes(Table::new(bytes, table)?, |table| {
-            table.take_for_calls(!chat && options.concurrency.unwrap_or(1) == 1 && options.slow_down.len() < 2);
-            staffed(table, &options, crew)
-        })?,
+        Operation::Staff { table, options, chat } => {
+            with_notes(Table::new(bytes, table)?, |table| staffed(table, &options, chat, crew))?
+        }
         Operation::Forecast { table, request } => with_notes(Table::new(bytes, table)?, |table| forecast(&request, table, crew))?,
         Operation::Capacity { table, request } => with_notes(Table::new(bytes, table)?, |table| request.run(table))?,
         Operation::Calibrate { table, states, seed } => with_notes(Table::with_states(bytes, table, states)?, |table| {
@@ -221,10 +220,15 @@ fn erlang(queue: &Queue) -> Result<Value> {
     Ok(row(agents, [of.service_level(kind, queue.within_s), of.occupancy(), of.p_abandon(), of.mean_wait_of_served(), of.p_wait()]))
 }
 
-fn staffed(table: &mut Table, options: &staff::Options, crew: &dyn Crew) -> Result<staff::Staffed> {
+fn staffed(table: &mut Table, options: &staff::Options, chat: bool, crew: &dyn Crew) -> Result<staff::Staffed> {
     if table.is_call_log()? {
         let whole = table.fit(options.seed)?;
-        return Ok(staff_log(&whole, table.latest(options.seed, crew)?.as_ref(), options, crew)?);
+        let mut options = options.clone();
+        let is_told = chat || options.concurrency.is_some_and(|chats| chats > 1) || options.slow_down.len() > 1;
+        if whole.slow_down.is_some() && !is_told && table.take_for_calls() {
+            options.concurrency = Some(1);
+        }
+        return Ok(staff_log(&whole, table.latest(options.seed, crew)?.as_ref(), &options, crew)?);
     }
     table.ignore_handle_times(options.aht_s.is_some());
     let rows = table.rows()?;

@@ -209,9 +209,14 @@ impl Table {
         Ok(work)
     }
 
-    /// Agents have one contact at a time, unless a channel column says that the contacts are chats.
-    pub fn take_for_calls(&mut self, is_so: bool) {
-        self.options.calls_unless_told = is_so;
+    /// Takes a call log's overlapping contacts for calls, unless a channel column says that they are chats.
+    pub fn take_for_calls(&mut self) -> bool {
+        let are_calls = !self.channels.values().any(|channel| *channel == Channel::Chat);
+        if let Some(log) = self.log.as_mut().filter(|_| are_calls) {
+            read::Sink::one_at_a_time(log);
+            self.notes.push("assumed: agents handle one contact at a time, although their contacts overlap; see chat".to_owned());
+        }
+        are_calls
     }
 
     pub fn fit(&mut self, seed: u64) -> Result<Calibration> {

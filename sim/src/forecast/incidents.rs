@@ -16,8 +16,11 @@ use std::collections::BTreeMap;
 /// The weeks on each side that show a weekday's usual contacts, and how many of them must have been observed.
 const WEEKS: i64 = 4;
 const WEEKS_MIN: usize = 2;
-/// The share of a usual day by which its contacts, or those of its worst hours, exceed the usual ones.
+/// The share of a usual day by which its contacts exceed the usual ones.
 const DAY_EXCESS: f64 = 0.5;
+/// Where days vary much, a day must also exceed the usual ones by so many of their standard deviations.
+const DAY_SPREADS: f64 = 4.0;
+/// The share of a usual day by which its worst hours exceed the usual ones.
 const HOURS_EXCESS: f64 = 0.25;
 /// A day with less than this share of the quietest other is an incident too.
 const QUIET_SHARE: f64 = 0.5;
@@ -50,15 +53,25 @@ pub fn level_changes(series: &Series, events: &Events, before: DayNumber) -> (BT
 fn incidents(series: &Series, events: &Events, before: DayNumber) -> BTreeMap<DayNumber, f64> {
     let ordinary = series.days.range(..before).filter(|(day, _)| !events.contains_key(day));
     let totals: BTreeMap<DayNumber, f64> = ordinary.filter_map(|(day, _)| Some((*day, series.total(*day)?))).collect();
+    let excess = DAY_EXCESS.max(libm::expm1(DAY_SPREADS * spread(&totals)));
     let open: Vec<(DayNumber, Option<f64>)> = (totals.iter().filter(|(_, total)| **total > 0.0))
-        .map(|(day, total)| (*day, usual_if_incident(series, &totals, *day, *total)))
+        .map(|(day, _)| (*day, usual_if_incident(series, &totals, *day, excess)))
         .collect();
     let latest = open.iter().rev().take_while(|(_, usual)| usual.is_some()).count();
     let earlier = &open[..open.len() - if latest >= NEW_LEVEL_DAYS { latest } else { 0 }];
     earlier.iter().filter_map(|(day, usual)| Some((*day, (*usual)?))).collect()
 }
 
-fn usual_if_incident(series: &Series, totals: &BTreeMap<DayNumber, f64>, day: DayNumber, total: f64) -> Option<f64> {
+/// The standard deviation of the logarithm of a day's contacts, from the median change within a week.
+fn spread(totals: &BTreeMap<DayNumber, f64>) -> f64 {
+    let changes = totals.iter().filter_map(|(day, total)| Some(libm::log(total / totals.get(&DayNumber(day.0 - 7))?).abs()));
+    let mut changes: Vec<f64> = changes.filter(|change| change.is_finite()).collect();
+    changes.sort_by(f64::total_cmp);
+    changes.get(changes.len() / 2).map_or(0.0, |median| median / 0.954)
+}
+
+fn usual_if_incident(series: &Series, totals: &BTreeMap<DayNumber, f64>, day: DayNumber, excess: f64) -> Option<f64> {
+    let total = totals[&day];
     let weeks = (-WEEKS..=WEEKS).filter(|weeks| *weeks != 0).map(|weeks| DayNumber(day.0 + 7 * weeks));
     let around: Vec<DayNumber> = weeks.filter(|other| totals.contains_key(other)).collect();
     // The upper quartile, so that neither growth nor a holiday among the others makes an incident.
@@ -69,7 +82,7 @@ fn usual_if_incident(series: &Series, totals: &BTreeMap<DayNumber, f64>, day: Da
     };
     let usual = (around.len() >= WEEKS_MIN).then(|| usual_of(&|other| totals[other])).filter(|usual| *usual > 0.0)?;
     let is_chance = |came: f64, usual: f64| came - usual <= SURPRISE * came.sqrt();
-    if total > (1.0 + DAY_EXCESS) * usual && !is_chance(total, usual) {
+    if total > (1.0 + excess) * usual && !is_chance(total, usual) {
         return Some(usual);
     }
     let least = around.iter().map(|other| totals[other]).fold(f64::INFINITY, f64::min);

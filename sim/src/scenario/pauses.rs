@@ -131,7 +131,7 @@ impl Pauses {
     pub(super) fn check(&self, faults: &mut Faults<'_>) {
         let mut require = |holds: bool, key: &str, expected: &str| {
             if !holds {
-                faults.add(&format!("{KEY}.{key}"), format!("expected {expected}"), "copy the table that `calibrate` writes");
+                faults.add(&format!("{KEY}.{key}"), format!("expected {expected}"), "correct the value, or remove the table");
             }
         };
         let ends_s = &self.until_s;

@@ -26,6 +26,8 @@ pub(crate) struct FakeCentre(Mutex<Contents>);
 pub(crate) struct Contents {
     pub(crate) zone: Option<String>,
     pub(crate) policy: String,
+    /// The acceptable wait of the queues that do not have 20 s.
+    pub(crate) within_ms: BTreeMap<String, i64>,
     pub(crate) people: Vec<Person>,
     /// At any interval that is no longer than the one asked for.
     pub(crate) volumes: Vec<Volume>,
@@ -51,6 +53,7 @@ impl FakeCentre {
         Arc::new(Self(Mutex::new(Contents {
             zone: Some("UTC".to_owned()),
             policy: POLICY.to_owned(),
+            within_ms: BTreeMap::new(),
             people: (1..=people).map(person).collect(),
             volumes: Vec::new(),
             contacts: Vec::new(),
@@ -86,7 +89,9 @@ impl Centre for FakeCentre {
         let contents = self.lock();
         let policy = WholePolicy::parse("policy.toml", &contents.policy).expect("a valid policy");
         let names = policy.base().queues.iter().map(|queue| queue.name.clone());
-        let queues = names.map(|name| Queue { name, weight: 1, within_ms: 20_000, mail_within_ms: None, percent: 80 }).collect();
+        let within_ms = |name: &String| contents.within_ms.get(name).copied().unwrap_or(20_000);
+        let queues =
+            names.map(|name| Queue { within_ms: within_ms(&name), name, weight: 1, mail_within_ms: None, percent: 80 }).collect();
         Ok(ActivePolicy {
             text: contents.policy.clone(),
             policy,

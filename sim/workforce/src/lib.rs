@@ -14,6 +14,8 @@ mod error;
 #[cfg(test)]
 mod fake_centre;
 mod jobs;
+#[cfg(test)]
+mod journey_tests;
 mod operation;
 mod shrinkage;
 mod table;

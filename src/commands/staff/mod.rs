@@ -145,11 +145,11 @@ enum Choice {
 
 pub fn run(args: &Staff, lang: Lang) -> Result<(), Failure> {
     let outputs = outputs(args, lang)?;
-    let options = options(args, lang);
+    let mut options = options(args, lang);
     let mut notes = Vec::new();
     let crew = || Threads::new(args.threads, 0, None);
     let (crew, staffed, input) = if readers::kind(&args.files[0], &args.read, lang)? == Kind::Calls {
-        let (fitted, log, input) = fit(args, lang)?;
+        let (fitted, log, input) = fit(args, &mut options, lang)?;
         notes.push(match lang {
             Lang::En => format!("A typical week, fitted to {} contacts from {} to {}.", fitted.asked, fitted.from, fitted.until),
             Lang::Zh => format!("平常的一周，根据 {} 至 {} 的 {} 个会话拟合。", fitted.from, fitted.until, fitted.asked),
@@ -268,8 +268,8 @@ fn breaks_note(fitted: &Calibration, lang: Lang) -> Option<String> {
     })
 }
 
-/// The fit of the whole log, and its latest days.
-fn fit(args: &Staff, lang: Lang) -> Result<(Calibration, History, Input), Failure> {
+/// The fit of the whole log, and its latest days. Overlapping contacts are chats only if something says so.
+fn fit(args: &Staff, options: &mut Options, lang: Lang) -> Result<(Calibration, History, Input), Failure> {
     let bad = |en, zh| Err(Failure::Input(anyhow!(lang.say(en, zh))));
     if !args.queue.is_empty() {
         return bad(
@@ -281,19 +281,14 @@ fn fit(args: &Staff, lang: Lang) -> Result<(Calibration, History, Input), Failur
     let mut sink = Latest::new(Tally::new(interval_s), shared::KEPT_DAYS);
     let how = CallLog { chat: args.chat, ..args.read.call_log()? };
     let (report, mut input) = readers::calls(&args.files, &how, &args.states, &mut sink, lang)?;
-    let (mut tally, mut log) = sink.into_parts();
-    let fit = |tally: &Tally| {
-        calibrate(tally.clone(), interval_s, report.clone(), &Streams::seeded(args.seed))
-            .map_err(|error| Failure::Input(error.into()))
-    };
-    let mut fitted = fit(&tally)?;
+    let (tally, mut log) = sink.into_parts();
+    let fitted = calibrate(tally, interval_s, report, &Streams::seeded(args.seed)).map_err(|error| Failure::Input(error.into()))?;
     // A node's log has overlaps only where its policy allows them.
     let has_chats = args.files[0].is_dir() || input.channels().values().any(|channel| *channel == Channel::Chat);
     let is_told = args.chat || args.concurrency.is_some_and(|chats| chats > 1) || args.slow_down.len() > 1;
     if fitted.slow_down.is_some() && !has_chats && !is_told {
-        tally.one_at_a_time();
+        options.concurrency = Some(1);
         log.one_at_a_time();
-        fitted = fit(&tally)?;
         input.assume(
             "agents handle one contact at a time, although their contacts overlap in the log; for chats, give --chat".into(),
             "记录中坐席的会话有重叠，但仍按每次只接待一个计算；如果是在线会话，请给出 --chat".into(),

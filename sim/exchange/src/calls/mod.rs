@@ -115,8 +115,6 @@ pub fn read(
         if columns.agent.is_some() {
             table.assume(note!("agents handle one contact at a time", "坐席每次只接待一个会话"));
         }
-    } else if options.calls_unless_told && columns.usual_channel != Some(Channel::Chat) && !options.chat {
-        sink.one_at_a_time();
     }
     if let Some(at) = columns.outcome.filter(|_| !options.skips_bad) {
         let mapped: Vec<String> = OUTCOMES.iter().filter_map(|kind| mapping.words(kind)).flatten().cloned().collect();

@@ -40,8 +40,6 @@ pub struct Options {
     pub chat: bool,
     /// The caller treats all contacts of a call log alike, so a log of several kinds of channel is refused.
     pub one_channel: bool,
-    /// Agents in a call log have one contact at a time, even if contacts overlap, unless `chat` or a channel column says otherwise.
-    pub calls_unless_told: bool,
     /// What some cell values stand for.
     pub values: Vec<Value>,
     /// An unknown value in a column that decides what is counted is an error, instead of being counted or rejected with its row.

@@ -29,6 +29,8 @@ use tidegate_sim::scenario::{Span, Spread};
 pub const FITTED_DAYS: i64 = 14;
 /// The days of a call log to keep for a fit. The last may be cut short.
 pub const KEPT_DAYS: usize = FITTED_DAYS as usize + 1;
+/// With more of their time on other channels, agents' gaps between calls are work that is planned by itself, and no pauses.
+const BLENDED_SHARE_MAX: f64 = 0.05;
 /// Fixed, so that a page and a command fit the same model.
 const SEED: u64 = 1;
 /// A pause of this length may be a rostered break.
@@ -82,9 +84,24 @@ pub fn logged_queues(
     for are_chats in [false, true] {
         let is_kept = |queue: &str| !is_mail(queue) && is_chat(queue) == are_chats;
         let fitted = FittedLog::new(&tidegate_sim::internal::only_classes(log, is_kept, !are_chats), SEED, crew)?;
+        let is_blended = blended_share(log, is_kept) > BLENDED_SHARE_MAX;
+        let fitted = fitted.map(|fitted| FittedLog { agents: fitted.agents.filter(|_| !is_blended), ..fitted });
         work.extend(fitted.iter().flat_map(FittedLog::work).filter(|(queue, _)| is_kept(queue)));
     }
     Ok(work)
+}
+
+/// The time that the agents of some queues spent on other queues' contacts, over all that they spent on contacts on the same days.
+fn blended_share(log: &History, is_own: impl Fn(&str) -> bool) -> f64 {
+    let mut times_ms: BTreeMap<_, [u64; 2]> = BTreeMap::new();
+    for (day, contact) in log.days().flat_map(|(day, contacts)| contacts.iter().map(move |contact| (day, contact))) {
+        if let Some((agent, service)) = contact.agent.zip(contact.service()) {
+            let is_other = !is_own(log.known_names().class_name(contact.class));
+            times_ms.entry((day, agent)).or_default()[usize::from(is_other)] += service.until.since(service.from);
+        }
+    }
+    let theirs = || times_ms.values().filter(|[own, _]| *own > 0);
+    theirs().map(|[_, other]| other).sum::<u64>() as f64 / theirs().flatten().sum::<u64>().max(1) as f64
 }
 
 impl FittedLog {

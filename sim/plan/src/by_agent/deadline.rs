@@ -43,7 +43,7 @@ impl Deadline {
             let may_be_off = |slot: &usize| {
                 start.breaks.iter().any(|window| {
                     let shape = problem.shapes[window.shape];
-                    (window.earliest..window.earliest + shape.leeway + shape.lasts).contains(slot)
+                    (window.earliest..window.earliest + shape.leeway + shape.lasts).contains(&(slot - start.from))
                 })
             };
             let is_daytime = problem.clocks[start.clock].abs_diff(DAYTIME.0) <= DAYTIME.1;

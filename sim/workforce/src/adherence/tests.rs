@@ -188,3 +188,11 @@ fn shrinkage_of_less_than_a_shift_is_not_adopted() {
     assert_eq!(adopt("2026-03-23").unwrap_err().kind, ErrorKind::Refused);
     assert_eq!(adopt("2026-03-24").unwrap()["adopted"]["total"], 0.125);
 }
+
+#[test]
+fn shifts_before_the_first_publication_are_no_absence() {
+    let cx = Context { centre: Some(FakeCentre::new(1)), now_ms: at(1, 800), ..testing::context() };
+    schedule::sample(&cx, "Europe/Berlin", "2026-03-23", &[("p1", 0, "09:00", 4), ("p1", 1, "09:00", 4)]);
+    let report = call(&Context { now_ms: at(3, 0), ..cx }, "GET", "adherence?from=2026-03-23&to=2026-03-25", Value::Null).unwrap();
+    assert_eq!([&report["total"]["scheduled_ms"], &report["total"]["absent"]], [&json!(4 * HOUR_MS), &json!(1)]);
+}

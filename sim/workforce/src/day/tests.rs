@@ -323,3 +323,13 @@ fn contacts_that_can_still_be_answered_in_time_are_not_missed() {
     assert_eq!((&today["total"]["offered"], &today["total"]["service_level"]), (&json!(65.0), &json!(0.5)));
     assert_eq!(today["intervals"][21]["service_level"], json!(0.5));
 }
+
+#[test]
+fn a_surge_in_the_last_hour_is_expected_to_go_on() {
+    let monday = Monday::new(10);
+    for (row, offered) in monday.centre.lock().volumes[4..].iter_mut().zip([201, 247]) {
+        row.offered = offered;
+    }
+    let current = monday.today()["intervals"][22].take();
+    assert!((150.0..260.0).contains(&number(&current["reforecast"])), "{current}");
+}

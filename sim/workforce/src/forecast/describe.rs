@@ -1,7 +1,7 @@
 //! Completes a forecast's description of each queue's work: first from a node's policy and people, then from the planner's own entries.
 
-use super::Forecast;
 use super::shared::{Volumes, channel_of, on_channel};
+use super::{Forecast, Targets};
 use crate::centre::{ActivePolicy, Person, Queue};
 use crate::context::Context;
 use crate::error::{Error, Result, text};
@@ -69,7 +69,11 @@ impl QueueWork {
             let is_outside =
                 |(_, value, least, most): &(&str, Option<f64>, f64, f64)| value.is_some_and(|x| !(*least..=*most).contains(&x));
             if let Some((field, _, least, most)) = ranges.into_iter().find(is_outside) {
-                return invalid(field, text!("{field} must be from {least} to {most}", "{field} 应在 {least} 到 {most} 之间"));
+                let name = &own.name;
+                return invalid(
+                    field,
+                    text!("“{name}”: give a value from {least} to {most}", "“{name}”：取值应在 {least} 到 {most} 之间"),
+                );
             }
         }
         Ok(())
@@ -122,12 +126,31 @@ impl Forecast {
         paused.map(work_s).sum::<f64>() / queues().map(work_s).sum::<f64>().max(1.0)
     }
 
-    /// Adds the planner's entries.
-    pub(crate) fn describe(&mut self, entries: &[QueueWork]) {
+    /// Adds the planner's entries, and returns the targets that are left. A general value replaces the history's but not an
+    /// entry's, so beside an entry it moves into the other queues' work.
+    pub(crate) fn describe(&mut self, targets: &Targets) -> Targets {
+        let left = targets.beside_entries();
         for queue in &mut self.queues {
-            if let Some(entry) = entries.iter().find(|entry| entry.name == queue.name) {
+            let work = &mut queue.work;
+            work.patience_s = targets.patience_s.filter(|_| left.patience_s.is_none()).or(work.patience_s);
+            if targets.concurrency != left.concurrency {
+                work.chats_at_once = Some(work.concurrency(targets.concurrency));
+            }
+            if let Some(entry) = targets.queues.iter().find(|entry| entry.name == queue.name) {
                 entry.apply(queue);
             }
+        }
+        left
+    }
+}
+
+impl Targets {
+    /// Without the general values that some queue's entry replaces.
+    pub(crate) fn beside_entries(&self) -> Self {
+        Self {
+            patience_s: self.patience_s.filter(|_| self.queues.iter().all(|entry| entry.patience_s.is_none())),
+            concurrency: self.concurrency.filter(|_| self.queues.iter().all(|entry| entry.concurrency.is_none())),
+            ..self.clone()
         }
     }
 }

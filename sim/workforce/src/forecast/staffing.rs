@@ -142,7 +142,7 @@ fn checked(cx: &Context, request: &Request, wanted: &mut Wanted) -> Result<(Fore
     let mut forecast = load(cx, request.param("id"))?;
     forecast.describe_by_policy(cx)?;
     let known = forecast.queues.iter().map(QueueWork::of).collect();
-    forecast.describe(&wanted.targets.queues);
+    wanted.targets = forecast.describe(&wanted.targets);
     let chosen = forecast.chosen(wanted.queue.as_deref()).map_err(|error| Error::invalid("/queue", error.text))?;
     if let Some(at) = chosen.into_iter().find(|at| forecast.queues[*at].lacks_aht()) {
         return Err(no_aht(&forecast.queues[at].name));

@@ -175,7 +175,7 @@ pub(crate) fn load(cx: &Context, id: &str) -> Result<Forecast> {
 pub(crate) fn load_described(cx: &Context, id: &str) -> Result<Forecast> {
     let mut forecast = load(cx, id)?;
     forecast.describe_by_policy(cx)?;
-    forecast.describe(&super::targets(cx)?.queues);
+    forecast.describe(&super::targets(cx)?);
     Ok(forecast)
 }
 

@@ -31,7 +31,8 @@ pub(crate) fn sample(cx: &Context, zone: &str, week: &str, shifts: &[(&str, i32,
         let end_ms = start_ms + i64::from(hours) * HOUR_MS;
         schedule.add(Shift { id: 0, person, shift_type, start_ms, end_ms, activities, is_locked: false });
     }
-    let published = Published(Schedule { version: 1, published_ms: Some(cx.now_ms), ..schedule });
+    let published =
+        Published(Schedule { version: 1, published_ms: Some(cx.now_ms), first_published_ms: Some(cx.now_ms), ..schedule });
     cx.store.put(&week.to_string(), 0, &published).unwrap();
     records::published(cx, week).unwrap().unwrap()
 }

@@ -277,12 +277,12 @@ fn notes(schedule: &Schedule, is_node: bool) -> Vec<Text> {
     let saved = (schedule.targets.service_level, schedule.targets.within_s);
     for (queue, route) in schedule.demand.queues.iter().zip(&schedule.routes) {
         let (name, level) = (&queue.name, (1e3 * route.service_level).round() / 10.0);
-        let within =
-            if route.can_wait { format!("{} h", (route.within_s / 36.0).round() / 100.0) } else { format!("{} s", route.within_s) };
+        let within = if route.can_wait { (route.within_s / 36.0).round() / 100.0 } else { route.within_s };
+        let [unit, unit_zh] = if route.can_wait { ["h", "小时"] } else { ["s", "秒"] };
         if (route.service_level, route.within_s) != saved {
             notes.push(text!(
-                "“{name}” has its own target: {level} % within {within}.",
-                "“{name}”使用自己的目标：{within} 内达到 {level} %。"
+                "“{name}” has its own target: {level} % within {within} {unit}.",
+                "“{name}”使用自己的目标：{within} {unit_zh}内达到 {level} %。"
             ));
         }
     }

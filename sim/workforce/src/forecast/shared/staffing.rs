@@ -33,6 +33,12 @@ pub fn staff_intervals(
         let own = Description::of_cells(&queue, row.label(Label::Channel), work_of_row(row), lang)?.work;
         let channel = channel_of(&queue, row.label(Label::Channel));
         has_single_chats |= channel == Some(Channel::Chat) && own.chats_at_once.is_none();
+        if channel.is_none() && !own.can_wait && options.deferred.is_none() && Channel::of(&queue) == Some(Channel::Mail) {
+            input.assume(
+                format!("“{queue}” has no channel, so it is staffed like calls; for work that can wait, set its channel to email"),
+                format!("“{queue}”没有渠道，因此按电话配置人力；若可延后处理，请将其渠道设为 email"),
+            );
+        }
         channels.extend(channel);
         work.insert(queue, own);
     }

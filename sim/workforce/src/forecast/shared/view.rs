@@ -210,10 +210,13 @@ fn assumptions(staffed: &Staffed, lang: Language) -> Vec<String> {
     if let Some(deferred) = &options.deferred {
         notes.truncate(1);
         let note = lang.say(
-            "The work is spread over the opening hours; Erlang C handles it as it arrives. What arrives while closed is offered at the next opening, and after the last closing at the first.",
-            "工作均摊到营业时间内；Erlang C 则随到随处理。非营业时间的来量计入下一次开始营业时，最后一次结束后的来量计入第一次。",
+            "The work is spread over the opening hours. What arrives while closed is offered at the next opening, and after the last closing at the first.",
+            "工作均摊到营业时间内。非营业时间的来量计入下一次开始营业时，最后一次结束后的来量计入第一次。",
         );
         notes.push(note.to_owned());
+        if staffed.intervals.iter().any(|interval| interval.erlang_c.agents != interval.agents) {
+            notes.push(lang.say("Erlang C handles the work as it arrives.", "Erlang C 则随到随处理。").to_owned());
+        }
         notes.extend(deferred.turns.filter(|turns| *turns > 1.0).map(|turns| {
             pick(
                 format!("Each conversation has {turns} turns on average. The AHT shown covers them all; the service level is that of the first response."),

@@ -81,7 +81,7 @@ pub fn agents_note(agents: &AgentModel, lang: Language) -> Option<String> {
             Language::Chinese => format!("AHT 已包含坐席在两次接待之间的 {gap_s} 秒间隔。"),
         });
     };
-    let [idle_s, waiting_s] = [0, 1].map(|level| pauses.mean_s(level).round());
+    let [idle_s, waiting_s] = [0, 1].map(|level| pauses.mean_s(level).round().max(gap_s));
     Some(match lang {
         Language::English => format!(
             "After a contact, agents are away for {waiting_s} s on average while a customer waits, and for {idle_s} s while nobody does. \
@@ -106,7 +106,7 @@ pub fn pool_notes(pools: &[Pooled], lang: Language) -> Vec<String> {
             let hours = (options.within_s / 360.0).round() / 10.0;
             notes.push(match lang {
                 Language::English => {
-                    format!("{queues}: work with a deadline, done {open}; {level} % within {hours} of these hours.")
+                    format!("{queues}: work with a deadline, done {open}; {level} % within {hours} h of working time.")
                 }
                 Language::Chinese => format!("{queues}：有时限的工作，于 {open} 处理；{hours} 个工作小时内完成 {level} %。"),
             });
