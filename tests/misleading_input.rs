@@ -77,9 +77,10 @@ fn a_log_with_many_unknown_results_is_refused() {
     assert_near(&staffed["totals"]["erlang_c"]["agent_hours"], 83.0, 1.0);
     assert_eq!(staffed["input"][0]["used"], 864);
     for command in ["staff", "calibrate", "backtest", "forecast", "capacity"] {
-        run(&dir, &format!("{command} ./in.csv")).ends(3, &["“Parked”", "288 of 864 rows are invalid", "--skip-bad"]);
+        run(&dir, &format!("{command} ./in.csv")).ends(3, &["“Parked”", "--value Result:Parked=MEANING", "--skip-bad"]);
     }
-    run(&dir, "calibrate ./in.csv --lang zh").ends(3, &["864 行中有 288 行无效"]);
+    run(&dir, "calibrate ./in.csv --lang zh").ends(3, &["请指明每个取值的含义"]);
+    assert_eq!(json_of(&dir, "calibrate ./in.csv --value Result:Parked=served")["asked"], 864);
     assert_eq!(json_of(&dir, "calibrate ./in.csv --map served=Answered|Parked")["asked"], 864);
     assert_eq!(
         json_of(&dir, "calibrate ./in.csv --skip-bad")["input"][0]["left_out"],

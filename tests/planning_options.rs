@@ -235,7 +235,10 @@ fn each_channel_of_a_queue_is_staffed_by_itself_on_the_local_clock() {
     assert_eq!(each(&found["intervals"], "queue"), json!(["all/chat", "all/chat", "all/voice", "all/voice"]));
     assert_eq!(found["intervals"][0]["start"], "2026-11-09T09:00:00-05:00");
     assert!(json_of(&dir, "staff ./in.csv --no-simulation")["input"].to_string().contains("times stay in UTC"));
-    run(&dir, "staff ./in.csv --concurrency 3").ends(3, &["--where"]);
+    let agents = each(&json_of(&dir, "staff ./in.csv --no-simulation --concurrency 3")["intervals"], "agents");
+    // 10 erlangs need 14 agents, or five with three chats each.
+    assert_eq!(agents, json!([5, 5, 14, 14]));
+    run(&dir, "staff ./in.csv --where channel=voice --concurrency 3").ends(3, &["--where"]);
 }
 
 #[test]

@@ -82,7 +82,9 @@ fn unlogged_wrap_up_and_patience_reach_staffing_and_schedule() {
     assert_eq!(agents[agents.len() / 2] as u32, 10, "{agents:?}");
     assert!((350.0..500.0).contains(&number(&staffed["queues"][0]["patience_s"])), "{}", staffed["queues"]);
     let (week, evaluation) = schedule(&cx, &forecast).unwrap();
-    assert!((10.0..=12.0).contains(&peak(&week, "required")), "{}", peak(&week, "required"));
+    let open = week["coverage"].as_array().unwrap().iter().filter(|interval| number(&interval["required"]) > 0.0);
+    let on_queue: Vec<f64> = open.map(|interval| number(&interval["expected"])).collect();
+    assert!((9.5..=11.5).contains(&(on_queue.iter().sum::<f64>() / on_queue.len() as f64)), "{on_queue:?}");
     assert!(number(&evaluation["total"]["service_level"]) >= 0.8 && evaluation["service_level_interval"].is_array());
 }
 

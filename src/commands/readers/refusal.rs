@@ -75,6 +75,9 @@ fn explained(fault: &Fault, found: &Remedies, flag: &str, lang: Lang) -> Vec<Str
         ));
         lines.push(format!("  {}", command(&way)));
     }
+    if fault.problem == Problem::Outcome {
+        lines.push(lang.say("Or leave these rows out with --skip-bad.", "或用 --skip-bad 跳过这些行。").to_owned());
+    }
     lines
 }
 

@@ -39,7 +39,7 @@ fn unlogged_pauses_cost_at_most_one_and_a_half_points() {
     let pausing = Centre { pauses: (0.08, 300.0), ..plain };
     // The predicted days' pauses are unknown, and by chance alone they move six weeks' service level by 0.8 points.
     for (centre, weeks) in
-        [(plain, 6), (pausing, 14), (Centre { lunch_s: 900, ..pausing }, 14), (Centre { size: 4, lunch_s: 1_800, ..pausing }, 3)]
+        [(plain, 6), (pausing, 14), (Centre { lunch_s: 900, ..pausing }, 14), (Centre { size: 4, lunch_s: 1_800, ..pausing }, 6)]
     {
         let found = run(&centre.log(i64::from(weeks) * 14, 3), weeks);
         assert_covered(&found);
