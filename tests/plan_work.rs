@@ -31,6 +31,8 @@ fn a_forecast_file_is_staffed_like_its_call_log() {
     let forecast = dir.path().join("forecast.csv").display().to_string();
     let log = case("unlogged-wrap-up.csv.gz");
     tidegate(["forecast", &log, "-o", &forecast]).ends(0, &[]);
+    let text = std::fs::read_to_string(&forecast).expect("a forecast");
+    std::fs::write(&forecast, text.replacen("patience_s,agent_model", "PATIENCE_S,Agent Model", 1)).expect("written");
     for file in [&log, &forecast] {
         // Ten agents for the 21 hours of a week, and a margin.
         assert_near(&answer("staff", file, &["--reps", "96"])["totals"]["simulated"]["agent_hours"], 217.0, 8.0);
@@ -97,4 +99,44 @@ fn a_duration_may_include_the_wait() {
     let file = case("duration-with-wait.csv");
     assert!(answer("staff", &file, &["--no-simulation"])["input"][0]["assumed"].to_string().contains("total_s=Duration"));
     assert_near(&answer("staff", &file, &["--no-simulation", "--map", "total_s=Duration"])["intervals"][0]["aht_s"], 120.0, 0.5);
+}
+
+/// Eight weeks of daily volumes from Monday, 5 January 2026, which vary by a few percent.
+fn daily(dir: &tempfile::TempDir, factor: impl Fn(usize) -> f64) -> String {
+    let days = jiff::civil::date(2026, 1, 5).series(jiff::Span::new().days(1)).take(56).enumerate();
+    let rows = days.map(|(at, date)| format!("{date},{:.0}\n", 1_000.0 * factor(at) * (0.95 + (at * at % 11) as f64 / 100.0)));
+    let file = dir.path().join("daily.csv");
+    std::fs::write(&file, format!("date,offered\n{}", rows.collect::<String>())).expect("written");
+    file.display().to_string()
+}
+
+#[test]
+fn a_rise_that_lasts_is_no_run_of_incidents() {
+    let dir = tempfile::tempdir().expect("a directory");
+    for (size, days) in [(1.6, 7), (1.75, 10), (2.0, 14), (3.0, 17), (2.0, 21)] {
+        let found = answer("forecast", &daily(&dir, |day| if day >= 56 - days { size } else { 1.0 }), &["--days", "1"]);
+        assert_near(&found["series"][0]["days"][0]["expected"], 1_000.0 * size, 80.0 * size);
+    }
+}
+
+#[test]
+fn after_a_holiday_that_nobody_listed_the_forecast_warns_and_its_band_reaches_the_usual_volume() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let found =
+        answer("forecast", &daily(&dir, |day| if day >= 42 { 0.4 + (day % 3) as f64 / 10.0 } else { 1.0 }), &["--days", "1"]);
+    assert!(found["notes"].to_string().contains("holiday"), "{}", found["notes"]);
+    let high = &found["series"][0]["days"][0]["intervals"][0]["quantiles"]["q95"];
+    assert!(high.as_f64() > Some(750.0), "{high}");
+}
+
+#[test]
+fn a_log_of_arrivals_to_the_minute_keeps_its_times_beside_a_date_with_a_fraction() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let file = dir.path().join("log.csv").display().to_string();
+    let rows = (0..280)
+        .map(|at| format!("{}{},{}:{:02}\n", 46_027 + at / 20, if at == 3 { ".55" } else { "" }, 9 + at % 20 / 4, at * at % 59));
+    std::fs::write(&file, format!("Date,Time\n{}", rows.collect::<String>())).expect("written");
+    let day = answer("forecast", &file, &["--days", "1", "--interval", "60"])["series"][0]["days"][0].take();
+    assert_near(&day["expected"], 20.0, 0.5);
+    assert_eq!(day["intervals"][0]["ds"], "2026-01-19 09:00:00");
 }

@@ -59,7 +59,29 @@ fn incidents(series: &Series, events: &Events, before: DayNumber) -> BTreeMap<Da
         .collect();
     let latest = open.iter().rev().take_while(|(_, usual)| usual.is_some()).count();
     let earlier = &open[..open.len() - if latest >= NEW_LEVEL_DAYS { latest } else { 0 }];
-    earlier.iter().filter_map(|(day, usual)| Some((*day, (*usual)?))).collect()
+    let mut found: BTreeMap<DayNumber, f64> = earlier.iter().filter_map(|(day, usual)| Some((*day, (*usual)?))).collect();
+    if let Some(risen) = found.keys().find_map(|first| risen_since(&totals, *first)) {
+        let mut rises: Vec<f64> = risen.values().copied().collect();
+        rises.sort_by(f64::total_cmp);
+        found.retain(|day, _| risen.get(day).is_none_or(|rise| *rise > (1.0 + excess) * quantile(&rises, 0.5)));
+    }
+    found
+}
+
+/// Each day's contacts from `first` on over those of its weekday before, if the volume has stayed up since.
+fn risen_since(totals: &BTreeMap<DayNumber, f64>, first: DayNumber) -> Option<BTreeMap<DayNumber, f64>> {
+    let rise = |(day, total): (&DayNumber, &f64)| {
+        let earlier = totals.range(DayNumber(first.0 - 7 * WEEKS)..first).filter(|(other, _)| other.weekday() == day.weekday());
+        let mut earlier: Vec<f64> = earlier.map(|(_, total)| *total).collect();
+        earlier.sort_by(f64::total_cmp);
+        let usual = *earlier.get(earlier.len().saturating_sub(1) / 2)?;
+        (*total > 0.0 && usual > 0.0).then(|| (*day, total / usual))
+    };
+    let rises: BTreeMap<DayNumber, f64> = totals.range(first..).filter_map(rise).collect();
+    let is_up = |rise: &f64| *rise > 1.0 + DAY_EXCESS / 2.0;
+    let has_stayed =
+        rises.values().filter(|rise| is_up(rise)).count() * 5 >= rises.len() * 4 && rises.values().next_back().is_some_and(is_up);
+    (rises.len() >= NEW_LEVEL_DAYS && has_stayed).then_some(rises)
 }
 
 /// The standard deviation of the logarithm of a day's contacts, from the median change within a week.

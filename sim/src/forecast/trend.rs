@@ -17,6 +17,8 @@ const STEP_ERRORS: f64 = 6.0;
 const STEP_MIN: f64 = 0.2;
 /// The days after a step up and after a step down without which it may be an incident or a holiday, and the most.
 const STEP_DAYS: (usize, usize, usize) = (4, 10, 28);
+/// The smallest departure of the latest weeks that leaves the level in doubt, as a logarithm.
+const UNSETTLED_MIN: f64 = 0.3;
 /// The part of a week's growth that goes on in the next.
 const DAMPING: f64 = 0.98;
 
@@ -27,6 +29,8 @@ pub struct Trend {
     pub weekly: f64,
     /// The first day at a new level, and that level over the old one.
     pub step: Option<(DayNumber, f64)>,
+    /// The latest weeks' level over that of the weeks before, where it is far off and may not last: a holiday, or a sale.
+    pub unsettled: Option<f64>,
     last: i64,
 }
 
@@ -46,7 +50,9 @@ impl Trend {
         let line = Line::through(&days);
         let step = step(&days).filter(|(.., squares)| *squares < line.squares);
         let grows = weeks.len() >= WEEKS.1 && [line, Line::through(&weeks)].iter().all(|line| line.errors > GROWTH_ERRORS);
+        let has_risen = step.is_some_and(|(_, size, _)| size > 0.0);
         Self {
+            unsettled: departure(&weeks).filter(|_| !grows && !has_risen).map(libm::exp),
             weekly: if grows && step.is_none() { line.slope } else { 0.0 },
             step: step.map(|(at, size, _)| (DayNumber(last.0 + (7.0 * days[at].0).round() as i64), libm::exp(size))),
             last: last.0,
@@ -60,15 +66,26 @@ impl Trend {
         libm::exp(self.weekly * weeks) / self.step.filter(|(first, _)| day < *first).map_or(1.0, |(_, size)| size)
     }
 
-    /// The relative variance that it adds to a day ahead: growth may stop, or double.
+    /// The relative variance that it adds to a day ahead: growth may stop or double, and an unsettled level may go back.
     pub(super) fn variance(&self, day: DayNumber) -> f64 {
-        libm::pow(0.5 * libm::log(self.factor(day)), 2.0)
+        libm::pow(0.5 * libm::log(self.factor(day)), 2.0) + libm::pow(0.5 * libm::log(self.unsettled.unwrap_or(1.0)), 2.0)
     }
 
     /// Whether it changes any day.
     pub fn moves(&self) -> bool {
         self.weekly.abs() > 0.0 || self.step.is_some()
     }
+}
+
+/// How far the mean of the last week, or of the last two, lies from the median of the weeks before, if that is far.
+fn departure(weeks: &[(f64, f64)]) -> Option<f64> {
+    let sizes = [1, 2].into_iter().filter(|latest| weeks.len() >= latest + 3).map(|latest| {
+        let (before, since) = weeks.split_at(weeks.len() - latest);
+        let mut levels: Vec<f64> = before.iter().map(|week| week.1).collect();
+        levels.sort_by(f64::total_cmp);
+        mean(since, |week| week.1) - levels[levels.len() / 2]
+    });
+    sizes.max_by(|a, b| a.abs().total_cmp(&b.abs())).filter(|size| size.abs() > UNSETTLED_MIN)
 }
 
 /// A least-squares line.

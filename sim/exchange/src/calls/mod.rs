@@ -17,6 +17,7 @@ use crate::moment::Written;
 use crate::problem::{Fault, Language, Problem};
 use crate::table::cell::{flag, is_placeholder};
 use crate::table::names::{key, listed};
+use crate::table::when::When;
 use crate::table::{Options, Row, Source, Table, Understood, dates, note};
 use headers::Columns;
 use jiff::SignedDuration;
@@ -220,9 +221,22 @@ pub(crate) fn without_point_zero(name: &str) -> &str {
 /// Whether its columns can be read as a call log.
 pub(crate) fn has_contacts(table: &mut Table<'_>) -> bool {
     let Ok(columns) = Columns::of(table, &Mapping::default()) else { return false };
-    // Nothing but times on whole minutes is an interval file whose volumes have an unknown header.
+    // Nothing but times on a grid is an interval file whose volumes have an unknown header.
     let has_seconds = |row: &Row| columns.when.read(row).is_ok_and(|(start, _)| start.clock().second() != 0);
-    columns.has_waits() || columns.shows_outcome() || columns.is_of_tickets(table) || table.sample().any(has_seconds)
+    columns.has_waits()
+        || columns.shows_outcome()
+        || columns.is_of_tickets(table)
+        || table.sample().any(has_seconds)
+        || is_off_grid(table, columns.when)
+}
+
+/// Whether the rows' times of day lie on no grid, not even one of single minutes.
+fn is_off_grid(table: &Table<'_>, when: When) -> bool {
+    let starts = table.sample().filter_map(|row| when.read(row).ok()).map(|(start, _)| start.clock());
+    let minutes: Vec<i32> = starts.map(|start| 60 * i32::from(start.hour()) + i32::from(start.minute())).collect();
+    let gaps: Vec<i32> = minutes.windows(2).map(|pair| (pair[1] - pair[0]).abs()).filter(|gap| *gap > 0).collect();
+    let mostly = |test: &dyn Fn(i32) -> bool| 4 * gaps.iter().filter(|gap| test(**gap)).count() > 3 * gaps.len();
+    gaps.len() >= 10 && !mostly(&|gap| gap == 1) && ![2, 3, 5].into_iter().any(|step| mostly(&|gap| gap % step == 0))
 }
 
 fn finding(Fault { file, field, found, problem, .. }: Fault, line: u64) -> Finding {

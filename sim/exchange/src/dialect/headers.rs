@@ -236,8 +236,8 @@ impl Columns {
         }
         let mut work = Vec::new();
         for name in WORK.into_iter().chain(VARIATION).filter(|_| options.only_workload) {
-            // Only our own spelling counts, because a report's “Patience” or “Backlog” is a measurement.
-            let at = table.names().iter().position(|own| own.text == name);
+            // Only our own names count, because a report's “Patience” or “Backlog” is a measurement.
+            let at = table.names().iter().position(|own| own.text.replace([' ', '-'], "_").eq_ignore_ascii_case(name));
             at.into_iter().for_each(|at| table.assign(at, name));
             work.extend(at.map(|at| (name, at)));
         }

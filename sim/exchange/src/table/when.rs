@@ -58,9 +58,12 @@ impl When {
             return Err(table.header_fault(&table.names()[pair[1]].text, Problem::Twice));
         }
         let is_dated = |at: &usize| table.mostly(*at, |row| row.stamp(*at) != Err(Problem::Moment));
-        let has_time =
-            |at: &usize| table.sample().any(|row| row.stamp(*at).is_ok_and(|own| own.clock().time() != Time::midnight()));
         let clock = columns.iter().find_map(|at| Some((*at, clock_of(table, *at, slot_s)?)));
+        // Beside a column of times, a few dates that have a time of their own are still dates.
+        let has_time = |at: &usize| {
+            let is_timed = |row: &Row| row.stamp(*at).is_ok_and(|own| own.clock().time() != Time::midnight());
+            if clock.is_some_and(|(other, _)| other != *at) { table.mostly(*at, is_timed) } else { table.sample().any(is_timed) }
+        };
         let dated = || columns.iter().copied().filter(is_dated);
         let weekday = || columns.iter().find(|at| table.mostly(**at, |row| dates::weekday(row.found(**at)).is_some()));
         let when = match (columns.iter().find(|at| is_ranged(table, **at)), dated().find(has_time), dated().next(), clock) {

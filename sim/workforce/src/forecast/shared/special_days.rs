@@ -132,7 +132,16 @@ pub fn level_notes(series: &Series, events: &Events, first: DayNumber, lang: imp
         }
         Language::Chinese => format!("{queue}：来量自 {day} 起变化 {percent:+.0} %。预测保持在新的水平。"),
     });
-    [incidents, growth, step].into_iter().flatten().collect()
+    let unsettled = trend.unsettled.map(|size| 100.0 * (size - 1.0)).map(|percent| match lang {
+        Language::English => format!(
+            "{queue}: the last week or two differ by {percent:+.0} % from the weeks before. The forecast follows them at least in part, and \
+             its band widens. If that was a holiday or a sale, list those days in --events."
+        ),
+        Language::Chinese => format!(
+            "{queue}：最近一两周的来量与此前相差 {percent:+.0} %。预测至少部分跟随这一变化，区间随之变宽。若属假期或促销，请将这些日期列入 --events。"
+        ),
+    });
+    [incidents, growth, step, unsettled].into_iter().flatten().collect()
 }
 
 fn latest_dates(days: &BTreeSet<DayNumber>) -> String {
