@@ -77,9 +77,10 @@ mod compat;
 /// What the workspace's other crates need. It is no part of the stable API.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::calibrate::history::{Latest, breaks_follow_queue, logged_work, only_classes, tally_within};
+    pub use crate::calibrate::history::{
+        Latest, breaks_follow_queue, day_without_agents, handle_factor, logged_work, only_classes, tally_within,
+    };
     pub use crate::calibrate::read::journal::{from_named_records, queue_by_number};
-    pub use crate::calibrate::scenario::{day_without_agents, handle_factor};
     pub use crate::forecast::incidents::level_changes;
     pub use crate::forecast::intraday::{Counted, Level};
     pub use crate::forecast::irregular::{NewHours, hours_changed, leave_out_empty_days, lone_days};

@@ -13,7 +13,8 @@ use clap::Args;
 use std::io::Write;
 use std::path::PathBuf;
 use tidegate_exchange::Kind;
-use tidegate_plan::backtest::{self as library, BacktestError, Comparison, Days, Metrics, Models, Options, Rolling};
+use tidegate_plan::backtest::{self as library, BacktestError, Comparison, Days, Metrics, Models, Options};
+use tidegate_plan::internal::{Rolling, rolling};
 use tidegate_sim::calibrate::History;
 
 /// `tidegate backtest`.
@@ -74,7 +75,7 @@ pub fn run(args: &Backtest, lang: Lang) -> Result<(), Failure> {
         readers::calls(&args.files, &CallLog { chat: args.chat, ..args.read.call_log()? }, &args.states, &mut log, lang)?;
     let crew = Threads::new(args.threads, 0, None);
     let result = if args.rolling {
-        library::rolling(&log, &options, &crew).map(|of| (serde_json::to_value(&of), text(&of.all, Some(&of), args.days, lang)))
+        rolling(&log, &options, &crew).map(|of| (serde_json::to_value(&of), text(&of.all, Some(&of), args.days, lang)))
     } else {
         library::backtest(&log, &options, &crew).map(|of| (serde_json::to_value(&of), text(&of, None, args.days, lang)))
     };

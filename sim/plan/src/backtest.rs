@@ -1,14 +1,13 @@
 //! Checks the simulator on a call log: fit on its first days, predict the later ones, and compare with Erlang C and Erlang A.
 //!
 //! Every model gets a predicted day's actual arrivals and shifts. Handle times, patience and pauses come from the earlier days only.
-//! The errors are therefore those of the queueing models, not of a forecast. [`rolling`] fits anew for every week.
+//! The errors are therefore those of the queueing models, not of a forecast. `backtest --rolling` fits anew for every week.
 
 pub(crate) mod interval;
 mod predict;
-mod rolling;
+pub(crate) mod rolling;
 
 pub use interval::Interval;
-pub use rolling::{Load, Rolling, WEEK_CONFIDENCE, Week, rolling};
 
 use crate::agents::{FITTED_DAYS, Fit};
 use serde::Serialize;

@@ -1,6 +1,7 @@
 //! What the binary and the workforce pages need. It is no part of the stable API.
 
 pub use crate::agents::{AgentModel, FITTED_DAYS, FittedLog, KEPT_DAYS, logged_queues};
+pub use crate::backtest::rolling::{Load, Rolling, Week, rolling};
 pub use crate::by_agent::{
     Assignment, Broken, OffQueue, PATTERN_COLUMNS, Pattern, ROSTERING_ROUNDS_MAX, Requirement, Rostered, Rostering, Turn,
     Violation, counted_hours, evaluate, evaluate_by_demand, evaluated_scenario, evaluation_replications, read_people, read_shifts,

@@ -147,7 +147,7 @@ pub fn run(request: &str, bytes: Vec<u8>, crew: &dyn Crew) -> Result<String> {
                 (options.replications, options.seed) = (replications, seed);
                 table.read_calls(&mut log)?;
                 Ok(if rolling {
-                    json!(backtest::rolling(&log, &options, crew)?)
+                    json!(tidegate_plan::internal::rolling(&log, &options, crew)?)
                 } else {
                     json!(backtest::backtest(&log, &options, crew)?)
                 })

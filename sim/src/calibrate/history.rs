@@ -155,6 +155,24 @@ pub fn breaks_follow_queue(tally: &Tally) -> Option<bool> {
     tally.presence.breaks_follow_queue()
 }
 
+/// A day's own arrivals with everything else from a calibration, and no group.
+///
+/// # Errors
+/// [`ScenarioError`].
+pub fn day_without_agents(
+    of: RecordedDay<'_>,
+    fitted: &Calibration,
+    policy: &str,
+    streams: &Streams,
+) -> Result<Scenario, ScenarioError> {
+    super::scenario::day_without_agents(of, fitted, policy, streams)
+}
+
+/// An agent's handle time over the mean of all; 1 for one who is not known.
+pub fn handle_factor(name: &str, fitted: &Calibration) -> f64 {
+    super::scenario::handle_factor(name, fitted)
+}
+
 /// These days, counted in intervals of so many seconds.
 pub fn tally_within(log: &History, days: &[DayNumber], interval_s: u32) -> Tally {
     log.counted(interval_s, days.iter().map(|day| (*day, *day)))

@@ -176,7 +176,7 @@ pub(super) fn logged_day(
 ///
 /// # Errors
 /// [`ScenarioError`].
-pub fn day_without_agents(
+pub(super) fn day_without_agents(
     of: RecordedDay<'_>,
     fitted: &Calibration,
     policy: &str,
@@ -366,7 +366,7 @@ pub(super) fn steps_away_of(fitted: &Calibration) -> Option<StepsAway> {
 }
 
 /// An agent's factor over the mean of all, 1 for one who is not known.
-pub fn handle_factor(name: &str, fitted: &Calibration) -> f64 {
+pub(super) fn handle_factor(name: &str, fitted: &Calibration) -> f64 {
     let place = fitted.agents.as_ref().and_then(|agents| agents.names.iter().position(|known| known == name));
     place.map_or(1.0, |place| factors(fitted)[place])
 }

@@ -7,7 +7,7 @@ use tidegate_sim::calibrate::{DayNumber, History};
 use tidegate_sim::run::Crew;
 
 /// The share of weeks that their intervals are meant to cover.
-pub const WEEK_CONFIDENCE: f64 = 0.9;
+const WEEK_CONFIDENCE: f64 = 0.9;
 const BANDS: usize = 5;
 
 /// A rolling backtest.

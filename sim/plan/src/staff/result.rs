@@ -27,7 +27,7 @@ pub struct Staffed {
     pub simulation: Option<Simulation>,
     /// With an agent model: the range that holds the service level of nine real weeks in ten, if the volumes are as forecast.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub service_level_interval: Option<[f64; 2]>,
+    pub service_level_interval: Option<(f64, f64)>,
     /// The simulated agent hours that only make it 95 % certain that each interval meets the target.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub margin_hours: Option<f64>,
@@ -230,7 +230,7 @@ impl Staffed {
             weeks,
             intervals_without_aht: solved.without_aht,
             totals,
-            service_level_interval,
+            service_level_interval: service_level_interval.map(<(f64, f64)>::from),
             margin_hours: found.filter(|_| options.deferred.is_none()).map(|found| found.margin_hours),
             simulation: found.map(|found| found.simulation),
             intervals: rows.iter().enumerate().map(interval).collect(),

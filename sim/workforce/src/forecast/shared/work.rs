@@ -128,7 +128,7 @@ pub fn pool_notes(pools: &[Pooled], lang: Language) -> Vec<String> {
 
 /// How sure a simulated staffing is, and what that costs.
 pub fn margin_notes(staffed: &Staffed, lang: Language) -> Vec<String> {
-    let interval = staffed.service_level_interval.map(|limits| limits.map(|share| (100.0 * share).round())).map(|[low, high]| match lang {
+    let interval = staffed.service_level_interval.map(|(low, high)| [low, high].map(|share| (100.0 * share).round())).map(|[low, high]| match lang {
         Language::English => format!(
             "With these volumes, a week's service level lies between {low} and {high} % nine times in ten. The range widens as the \
              staffing leaves that of the log."
