@@ -140,3 +140,49 @@ fn a_log_of_arrivals_to_the_minute_keeps_its_times_beside_a_date_with_a_fraction
     assert_near(&day["expected"], 20.0, 0.5);
     assert_eq!(day["intervals"][0]["ds"], "2026-01-19 09:00:00");
 }
+
+fn written(dir: &tempfile::TempDir, header: &str, rows: impl Iterator<Item = String>) -> String {
+    let file = dir.path().join("in.csv");
+    std::fs::write(&file, format!("{header}\n{}\n", rows.collect::<Vec<_>>().join("\n"))).expect("written");
+    file.display().to_string()
+}
+
+fn dates(days: usize) -> impl Iterator<Item = (usize, jiff::civil::Date)> {
+    jiff::civil::date(2026, 1, 5).series(jiff::Span::new().days(1)).take(days).enumerate()
+}
+
+#[test]
+fn the_handle_time_stays_at_a_new_level() {
+    let dir = tempfile::tempdir().expect("a directory");
+    for days in [10, 14, 28] {
+        let rows = dates(84).map(|(at, date)| format!("{date},1000,{}", at * at % 11 + if at >= 84 - days { 415 } else { 295 }));
+        let found = answer("forecast", &written(&dir, "date,offered,aht", rows), &["--days", "1"]);
+        assert_near(&found["series"][0]["days"][0]["aht_s"], 420.0, 12.0);
+    }
+}
+
+#[test]
+fn tickets_with_only_a_date_are_counted_by_day() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let rows =
+        dates(21).flat_map(|(at, date)| (0..9 + at % 3).map(move |ticket| format!("T{at}-{ticket},{},{date}", ticket * 7 % 20)));
+    let file = written(&dir, "ticket,days_open,filed", rows);
+    assert!(!tidegate(["forecast", &file, "--map", "time=filed"]).ends(3, &["--interval 1440"]).err.contains("offered=days_open"));
+    assert_near(
+        &answer("forecast", &file, &["--map", "time=filed", "--interval", "1440"])["series"][0]["days"][0]["expected"],
+        10.0,
+        1.0,
+    );
+}
+
+#[test]
+fn a_roster_column_that_names_absences_counts_whatever_its_header() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let scenario = format!("{}/examples/scenarios/shifts.toml", env!("CARGO_MANIFEST_DIR"));
+    let roster = |present: &str| {
+        let rows = [present, "Sick"].into_iter().enumerate().map(|(at, state)| format!("A{at},order desk,09:00,10:00,{state}"));
+        tidegate(["plan", &scenario, "--roster", &written(&dir, "agent,group,start,end,Attendance", rows)])
+    };
+    roster("Present").ends(1, &["left out: 1 (off or absent)"]);
+    roster("Regular").ends(3, &["--value Attendance:Regular=MEANING"]);
+}

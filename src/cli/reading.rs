@@ -184,6 +184,7 @@ impl IntervalFile {
         let mut options = self.rows.options(&self.table);
         options.columns.clone_from(&self.columns);
         options.map.clone_from(&self.map);
+        options.by_day = self.interval == Some(1_440);
         options
     }
 
@@ -218,6 +219,7 @@ impl IntervalFile {
             strict: false,
             skip_bad,
             is_history: false,
+            by_day: self.interval == Some(1_440),
         })
     }
 }
@@ -267,6 +269,9 @@ pub struct CallLog {
     /// Whether only volumes are counted, so that channels may be mixed.
     #[arg(skip)]
     pub is_history: bool,
+    /// Whether contacts are counted by day.
+    #[arg(skip)]
+    pub by_day: bool,
 }
 
 impl CallLog {
@@ -275,6 +280,7 @@ impl CallLog {
         let mut options = self.rows.options(&self.table);
         (options.columns, options.chat, options.one_channel) = (self.columns.clone(), self.chat, !self.is_history);
         options.skips_bad = self.skip_bad;
+        options.by_day = self.by_day && self.is_history;
         options
     }
 

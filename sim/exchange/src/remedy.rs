@@ -101,6 +101,11 @@ impl Search<'_> {
         self.source.find(&options, &sheet::INTERVALS, &known).map(|table| look(&table)).unwrap_or_default()
     }
 
+    /// Whether the file is a log whose contacts have a date but no time.
+    fn is_log_by_day(&mut self, options: &Options) -> bool {
+        !options.by_day && kind(self.source, &Options { by_day: true, ..options.clone() }).is_ok_and(|kind| kind == Kind::Calls)
+    }
+
     fn candidates(&mut self, fault: &Fault, options: &Options) -> Vec<Setting> {
         let each = |flag, values: &[&str]| values.iter().map(|value| (flag, (*value).to_owned())).collect();
         let is_unmapped = matches!(fault.problem, Problem::Header | Problem::Mapping) && options.map.is_empty();
@@ -114,6 +119,7 @@ impl Search<'_> {
             }
             (Problem::TotalQueue, column) => vec![("where", format!("{column}!={}", fault.found))],
             (Problem::Which, role) => fault.found.split(", ").map(|column| ("map", format!("{role}={column}"))).collect(),
+            (Problem::Header, "offered") if self.is_log_by_day(options) => each("interval", &["1440"]),
             (Problem::Header, "offered") => self.table(options, volumes),
             (Problem::Header | Problem::Mapping, "interval_start" | "time" | "date") => self.table(options, starts),
             _ => Vec::new(),
@@ -128,6 +134,7 @@ fn with(options: &Options, way: &[Setting]) -> Option<Options> {
             "dates" => options.dates = Some(value.parse().ok()?),
             "decimal" => options.decimal = Some(value.parse().ok()?),
             "unit" => options.unit = Some(value.parse().ok()?),
+            "interval" => options.by_day = true,
             "where" => options.filters.push(value.parse().ok()?),
             _ => {
                 for pair in value.split(',') {

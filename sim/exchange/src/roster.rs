@@ -76,7 +76,11 @@ pub fn read(source: &mut Source, options: &Options, defaults: &Defaults, bytes_m
     let agent = table.require(AGENT)?;
     let group = if defaults.group.is_some() { table.column(GROUP)? } else { Some(table.require(GROUP)?) };
     let (times, activity) = (Times::find(&mut table, defaults)?, table.column(ACTIVITY)?);
-    if let Some(status) = table.column(STATUS)? {
+    // Whatever its header, a column that calls somebody absent says who works.
+    let names_absence = |at: &usize| table.is_free(*at) && table.sample().any(|row| listed(OFF, &key(row.found(*at))));
+    let unnamed = (0..table.names().len()).filter(|at| !breaks::is_known(&table.names()[*at])).find(names_absence);
+    if let Some(status) = table.column(STATUS)?.or(unnamed) {
+        table.assign(status, "status");
         table.close(status, Problem::Status, |text| listed(WORKING, &key(text)));
         table.leave_out(status, note!("off or absent", "休息或缺勤"), |text| listed(OFF, &key(text)));
     }

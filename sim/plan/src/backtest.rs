@@ -240,7 +240,13 @@ impl Days {
 }
 
 impl Prediction {
-    pub fn of(log: &History, fit: &Fit<'_>, days: &[DayNumber], options: &Options, crew: &dyn Crew) -> Result<Self, BacktestError> {
+    pub(crate) fn of(
+        log: &History,
+        fit: &Fit<'_>,
+        days: &[DayNumber],
+        options: &Options,
+        crew: &dyn Crew,
+    ) -> Result<Self, BacktestError> {
         let mut all = Self::default();
         for day in days {
             match predict::predict(log, fit, *day, options, crew)? {

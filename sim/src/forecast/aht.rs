@@ -1,10 +1,12 @@
 //! Average handle time (AHT) by weekday and interval: a recent level times two factors.
 //!
 //! Every estimate is total handle time over total contacts, so a quiet interval with one long call counts for little. A factor
-//! that rests on few contacts is shrunk towards 1.
+//! that rests on few contacts is shrunk towards 1. After a clear step, earlier days are scaled to the new level.
 
 use crate::calibrate::{At, DayNumber};
 use crate::scenario::{Demand, Span};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 /// Age in days at which a day counts half, for the level and for the factors.
 const LEVEL_HALF_LIFE_DAYS: f64 = 14.0;
@@ -12,6 +14,9 @@ const FACTOR_HALF_LIFE_DAYS: f64 = 42.0;
 /// A factor is shrunk as if this many contacts had shown factor 1. Handle times vary by about their mean, so this expects true
 /// factors within about 7 % of 1.
 const PRIOR_CONTACTS: f64 = 200.0;
+/// The smallest step to a new level, as a logarithm, and the latest days in which one is looked for.
+const STEP_MIN: f64 = 0.1;
+const STEP_DAYS: usize = 56;
 
 /// A fitted AHT forecast.
 #[derive(Clone, Debug, PartialEq)]
@@ -43,15 +48,35 @@ impl AhtModel {
             let (age_days, interval) = ((newest - at.day().0) as f64, (at.of_day_ms() / 1_000 / step_s) as usize);
             Observation { age_days, weekday: at.day().weekday(), interval, contacts, handle_s }
         };
-        let seen: Vec<Observation> = known().map(observation).collect();
+        let mut seen: Vec<Observation> = known().map(observation).collect();
+        let model = Self::of(&seen, step_s)?;
+        let Some((age_days, factor)) = model.step(&seen) else { return Some(model) };
+        seen.iter_mut().filter(|of| of.age_days > age_days).for_each(|of| of.handle_s *= factor);
+        Self::of(&seen, step_s)
+    }
+
+    /// The age of the first day at a new level, and that level over the old one.
+    fn step(&self, seen: &[Observation]) -> Option<(f64, f64)> {
+        let mut sums: BTreeMap<Reverse<u64>, [f64; 2]> = BTreeMap::new();
+        for of in seen.iter().filter(|of| of.age_days < 2.0 * STEP_DAYS as f64) {
+            let [seconds, contacts] = sums.entry(Reverse(of.age_days as u64)).or_default();
+            *seconds += of.handle_s;
+            *contacts += of.contacts * self.weekday[of.weekday] * self.interval[of.interval];
+        }
+        let days: Vec<(f64, f64)> =
+            sums.into_iter().map(|(age, [seconds, contacts])| (age.0 as f64, libm::log(seconds / contacts))).collect();
+        super::trend::step(&days, STEP_MIN, STEP_DAYS).map(|(at, size, _)| (days[at].0, libm::exp(size)))
+    }
+
+    fn of(seen: &[Observation], step_s: u32) -> Option<Self> {
         let mut model = Self { level_s: 1.0, weekday: [1.0; 7], interval: vec![1.0; (86_400 / step_s) as usize] };
         for _ in 0..3 {
-            model.level_s = model.level(&seen, FACTOR_HALF_LIFE_DAYS)?;
-            let weekday = factors(&seen, 7, |of| (of.weekday, model.level_s * model.interval[of.interval]));
+            model.level_s = model.level(seen, FACTOR_HALF_LIFE_DAYS)?;
+            let weekday = factors(seen, 7, |of| (of.weekday, model.level_s * model.interval[of.interval]));
             model.weekday.copy_from_slice(&weekday);
-            model.interval = factors(&seen, model.interval.len(), |of| (of.interval, model.level_s * model.weekday[of.weekday]));
+            model.interval = factors(seen, model.interval.len(), |of| (of.interval, model.level_s * model.weekday[of.weekday]));
         }
-        model.level_s = model.level(&seen, LEVEL_HALF_LIFE_DAYS)?;
+        model.level_s = model.level(seen, LEVEL_HALF_LIFE_DAYS)?;
         Some(model)
     }
 

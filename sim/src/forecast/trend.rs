@@ -48,11 +48,11 @@ impl Trend {
         let weeks = days.chunk_by(|a, b| a.0.ceil() as i64 == b.0.ceil() as i64).filter(|week| week.len() >= 3);
         let weeks: Vec<(f64, f64)> = weeks.map(|week| (mean(week, |day| day.0), mean(week, |day| day.1))).collect();
         let line = Line::through(&days);
-        let step = step(&days).filter(|(.., squares)| *squares < line.squares);
+        let step = step(&days, STEP_MIN, STEP_DAYS.2).filter(|(.., squares)| *squares < line.squares);
         let grows = weeks.len() >= WEEKS.1 && [line, Line::through(&weeks)].iter().all(|line| line.errors > GROWTH_ERRORS);
         let has_risen = step.is_some_and(|(_, size, _)| size > 0.0);
         Self {
-            unsettled: departure(&weeks).filter(|_| !grows && !has_risen).map(libm::exp),
+            unsettled: departure(&week_levels(&totals, &weekday, *last)).filter(|_| !grows && !has_risen).map(libm::exp),
             weekly: if grows && step.is_none() { line.slope } else { 0.0 },
             step: step.map(|(at, size, _)| (DayNumber(last.0 + (7.0 * days[at].0).round() as i64), libm::exp(size))),
             last: last.0,
@@ -75,6 +75,15 @@ impl Trend {
     pub fn moves(&self) -> bool {
         self.weekly.abs() > 0.0 || self.step.is_some()
     }
+}
+
+/// Each week's number and the logarithm of its level. All its days count, so that contacts which only move between them do not.
+fn week_levels(totals: &[(DayNumber, f64)], weekday: &[f64; 7], last: DayNumber) -> Vec<(f64, f64)> {
+    let weeks = totals.chunk_by(|a, b| (last.0 - a.0.0) / 7 == (last.0 - b.0.0) / 7).filter(|week| week.len() >= 3);
+    let level = |week: &[(DayNumber, f64)]| {
+        week.iter().map(|(_, total)| total).sum::<f64>() / week.iter().map(|(day, _)| weekday[day.weekday()]).sum::<f64>()
+    };
+    weeks.enumerate().map(|(at, week)| (at as f64, libm::log(level(week)))).filter(|(_, level)| level.is_finite()).collect()
 }
 
 /// How far the mean of the last week, or of the last two, lies from the median of the weeks before, if that is far.
@@ -113,8 +122,9 @@ fn mean(points: &[(f64, f64)], of: impl Fn(&(f64, f64)) -> f64) -> f64 {
 }
 
 /// The step that fits the days best, if every day since lies nearer to the new level: its first day, its size, and the squared error.
-fn step(days: &[(f64, f64)]) -> Option<(usize, f64, f64)> {
-    let tried = (days.len().saturating_sub(STEP_DAYS.2).max(STEP_DAYS.1)..days.len()).map(|at| {
+/// It is at least `size_min`, and lies within the `latest` days.
+pub(super) fn step(days: &[(f64, f64)], size_min: f64, latest: usize) -> Option<(usize, f64, f64)> {
+    let tried = (days.len().saturating_sub(latest).max(STEP_DAYS.1)..days.len()).map(|at| {
         let parts = [&days[..at], &days[at..]];
         let levels = parts.map(|part| mean(part, |day| day.1));
         let squares = parts.iter().zip(levels).flat_map(|(part, level)| part.iter().map(move |day| libm::pow(day.1 - level, 2.0)));
@@ -125,5 +135,5 @@ fn step(days: &[(f64, f64)]) -> Option<(usize, f64, f64)> {
     let error = (squares / (days.len() - 2) as f64 * (1.0 / at as f64 + 1.0 / since.len() as f64)).sqrt();
     let has_lasted = since.len() >= if size > 0.0 { STEP_DAYS.0 } else { STEP_DAYS.1 };
     let holds = since.iter().all(|day| (day.1 - old) / size > 0.5);
-    (has_lasted && holds && size.abs() > STEP_MIN.max(STEP_ERRORS * error)).then_some((at, size, squares))
+    (has_lasted && holds && size.abs() > size_min.max(STEP_ERRORS * error)).then_some((at, size, squares))
 }

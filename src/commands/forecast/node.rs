@@ -11,7 +11,7 @@ use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use jiff::civil::Date;
 use serde::Deserialize;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Cursor;
 use tidegate_exchange::history::{Handled, History};
 use tidegate_exchange::intake::Reading;
@@ -41,6 +41,8 @@ struct Row {
     offered: u64,
     open: u64,
     handled: u64,
+    /// Contacts that an AI agent answered and did not hand over.
+    ai_contained: u64,
     aht_s: Option<f64>,
 }
 
@@ -81,6 +83,7 @@ fn volumes(client: &Client, period: &Period, minutes: u32, today: bool) -> Resul
     let first = first_day(client, tenant, period, from, to)?;
     let days = i64::from((PIECE_INTERVALS * minutes / DAY_MINUTES).min(PIECE_DAYS));
     let pieces = (0..).map(|piece| (period.midnight(first, piece * days), period.midnight(first, (piece + 1) * days)));
+    let mut with_ai = BTreeSet::new();
     for (start, end) in pieces.take_while(|(start, _)| *start < to) {
         let starts = boundaries(start, end, Some(interval), &period.zone).map_err(|error| anyhow!("{error}"))?;
         let whole = starts.windows(2).map(|pair| (pair[0], pair[1])).filter(|(start, end)| from <= *start && *end <= to);
@@ -91,6 +94,10 @@ fn volumes(client: &Client, period: &Period, minutes: u32, today: bool) -> Resul
         client.note_current(report.current);
         for mut row in report.rows {
             let start = row.start.parse::<jiff::Timestamp>().context("the answer is not that of a Tidegate node")?.as_millisecond();
+            if row.ai_contained > 0 {
+                with_ai.extend(row.queue.clone());
+                row.offered = row.offered.saturating_sub(row.ai_contained);
+            }
             let is_wanted = row.offered + row.open > 0 && volumes.intervals.binary_search_by_key(&start, |(at, _)| *at).is_ok();
             if let Some(queue) = row.queue.take().filter(|_| is_wanted) {
                 // An open contact that has a queue has asked for an agent too.
@@ -100,6 +107,8 @@ fn volumes(client: &Client, period: &Period, minutes: u32, today: bool) -> Resul
             }
         }
     }
+    // A queue in which only AI agents ever answered needs no people.
+    volumes.queues.retain(|(queue, _), counts| !with_ai.contains(queue) || counts.values().any(|of| of.handle_s.is_some()));
     Ok(volumes)
 }
 

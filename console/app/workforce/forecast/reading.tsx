@@ -36,6 +36,7 @@ function remedyText({ option, values }: Schemas["WorkforceReadingRemedy"]): stri
     value.replace(/(^|,)(date|time|offered|aht|wait_s|handle_s)=/g, (_, comma: string, role: string) =>
       `${comma && " · "}${t(role.endsWith("_s") ? `log-${role}` : `holds-${role}`)}: `);
   const parts = values.map(named);
+  if (option === "interval") parts.splice(-1, 1, `${t("reading-interval")}: ${values.at(-1)}`);
   if (isChoice) parts.splice(-1, 1, `${t(`reading-${option}`)}: ${t(`choice-${option}-${values.at(-1)}`)}`);
   return visibleName(parts.join(" · "));
 }

@@ -186,6 +186,7 @@ impl Columns {
         let when = When::find(table, "time", &TIME, None)?.ok_or_else(|| table.header_fault("time", Problem::Mapping))?;
         let starts = || table.sample().filter_map(|row| when.read(row).ok());
         let all_midnight = starts().nth(1).is_some() && starts().all(|(start, _)| start.clock().time() == Time::midnight());
+        let all_midnight = all_midnight && !table.by_day;
         if !when.is_dated() || all_midnight {
             return Err(table.header_fault(if all_midnight { "time" } else { "date" }, Problem::Mapping));
         }

@@ -221,6 +221,14 @@ pub(crate) fn without_point_zero(name: &str) -> &str {
 /// Whether its columns can be read as a call log.
 pub(crate) fn has_contacts(table: &mut Table<'_>) -> bool {
     let Ok(columns) = Columns::of(table, &Mapping::default()) else { return false };
+    let mut days = std::collections::BTreeMap::new();
+    for (start, _) in table.sample().filter(|_| table.by_day).filter_map(|row| columns.when.read(row).ok()) {
+        *days.entry(start.clock()).or_insert(0) += 1;
+    }
+    if !days.is_empty() && days.keys().all(|start| start.time() == jiff::civil::Time::midnight()) {
+        // A daily report has as many rows on each day as it has queues. The sample may end within a day.
+        return days.values().skip(1).rev().skip(1).collect::<std::collections::BTreeSet<_>>().len() >= 3;
+    }
     // Nothing but times on a grid is an interval file whose volumes have an unknown header.
     let has_seconds = |row: &Row| columns.when.read(row).is_ok_and(|(start, _)| start.clock().second() != 0);
     columns.has_waits()

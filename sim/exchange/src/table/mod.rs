@@ -89,6 +89,7 @@ pub struct Table<'a> {
     values: Vec<(usize, Value)>,
     closed: Vec<values::Closed>,
     asks: bool,
+    pub(crate) by_day: bool,
     /// The user's unit of durations.
     unit: Option<Unit>,
     understood: Understood,
@@ -161,6 +162,7 @@ impl<'a> Table<'a> {
             values: Vec::new(),
             closed: Vec::new(),
             asks: options.asks,
+            by_day: options.by_day,
             unit: options.unit,
             understood: Understood { file, format, ..Understood::default() },
         };

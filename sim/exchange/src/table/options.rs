@@ -40,6 +40,8 @@ pub struct Options {
     pub chat: bool,
     /// The caller treats all contacts of a call log alike, so a log of several kinds of channel is refused.
     pub one_channel: bool,
+    /// The caller counts contacts by day, so those of a log need no time of day.
+    pub by_day: bool,
     /// What some cell values stand for.
     pub values: Vec<Value>,
     /// An unknown value in a column that decides what is counted is an error, instead of being counted or rejected with its row.

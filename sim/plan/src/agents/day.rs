@@ -73,7 +73,7 @@ pub(super) struct Day {
 
 impl Timeline {
     /// How many of these periods cover each time.
-    pub fn of(periods: impl Iterator<Item = (i64, i64)>) -> Self {
+    pub(crate) fn of(periods: impl Iterator<Item = (i64, i64)>) -> Self {
         let mut changes: Vec<(i64, i64)> =
             periods.filter(|(from, until)| from < until).flat_map(|of| [(of.0, 1), (of.1, -1)]).collect();
         changes.sort_unstable();
@@ -86,12 +86,12 @@ impl Timeline {
     }
 
     /// The count just before a time.
-    pub fn before(&self, at: i64) -> u64 {
+    pub(crate) fn before(&self, at: i64) -> u64 {
         self.0[..self.0.partition_point(|(since, _)| *since < at)].last().map_or(0, |(_, count)| *count)
     }
 
     /// The parts of a period, each with its end and its queue level.
-    pub fn levels(&self, from: i64, until: i64) -> impl Iterator<Item = (i64, usize)> {
+    pub(crate) fn levels(&self, from: i64, until: i64) -> impl Iterator<Item = (i64, usize)> {
         let first = self.0.partition_point(|(since, _)| *since <= from);
         let ends = self.0[first..].iter().map(|(since, _)| *since).take_while(move |since| *since < until).chain([until]);
         let counts = std::iter::once(self.before(from + 1)).chain(self.0[first..].iter().map(|(_, count)| *count));
@@ -122,7 +122,7 @@ impl Call {
 }
 
 impl Day {
-    pub fn new(contacts: &[Observed], ring: Ring, logged: Logged<'_>) -> Self {
+    pub(crate) fn new(contacts: &[Observed], ring: Ring, logged: Logged<'_>) -> Self {
         let mut calls: Vec<Call> = contacts.iter().filter_map(|contact| Call::new(contact, ring)).collect();
         calls.sort_by_key(|call| call.asked + call.waited_ms);
         let mut by_agent: BTreeMap<AgentId, Vec<usize>> = BTreeMap::new();
@@ -190,14 +190,14 @@ impl Day {
     }
 
     /// The customers of some classes who wait for an agent to be ready.
-    pub fn waiting(&self, is_counted: impl Fn(ClassId) -> bool) -> Timeline {
+    pub(crate) fn waiting(&self, is_counted: impl Fn(ClassId) -> bool) -> Timeline {
         let slack_ms = self.ring.longest_ms - self.ring.usual_ms;
         let calls = self.calls.iter().filter(|call| is_counted(call.class));
         Timeline::of(calls.map(|call| (call.asked + slack_ms, call.offered(self.ring))))
     }
 
     /// A shift's gaps. Work that never joins the queue does not end one.
-    pub fn gaps(&self, shift: &Shift) -> Vec<Gap> {
+    pub(crate) fn gaps(&self, shift: &Shift) -> Vec<Gap> {
         let mut gaps = Vec::new();
         let mut free: Option<i64> = None;
         for call in shift.calls.iter().map(|place| &self.calls[*place]).filter(|call| !call.is_unqueued) {
@@ -208,7 +208,7 @@ impl Day {
     }
 
     /// Each call that found more agents off a call than customers waiting, with the numbers of both.
-    pub fn calls_with_free_agents(&self) -> Vec<(Call, u64, u64)> {
+    pub(crate) fn calls_with_free_agents(&self) -> Vec<(Call, u64, u64)> {
         let gaps: Vec<Vec<Gap>> = self.shifts.iter().map(|shift| self.gaps(shift)).collect();
         let mut found = Vec::new();
         for class in self.calls.iter().map(|call| call.class).collect::<BTreeSet<_>>() {

@@ -58,7 +58,13 @@ type AtOnce = BTreeMap<u64, (f64, f64)>;
 
 impl<'a> Fit<'a> {
     /// Fits these days, which ascend, without a storm among them.
-    pub fn new(log: &'a History, days: &[DayNumber], interval_s: u32, seed: u64, crew: &dyn Crew) -> Result<Self, BacktestError> {
+    pub(crate) fn new(
+        log: &'a History,
+        days: &[DayNumber],
+        interval_s: u32,
+        seed: u64,
+        crew: &dyn Crew,
+    ) -> Result<Self, BacktestError> {
         let streams = Streams::seeded(seed);
         let days = &without_storm(log, days)[..];
         let mut tally = tally_within(log, days, interval_s);
@@ -99,7 +105,7 @@ impl<'a> Fit<'a> {
         &days[first.unwrap_or(0)..]
     }
 
-    pub fn contacts(&self, day: DayNumber) -> &'a [Observed] {
+    pub(crate) fn contacts(&self, day: DayNumber) -> &'a [Observed] {
         self.log.days().find(|(other, _)| *other == day).map_or(&[], |(_, contacts)| contacts)
     }
 
@@ -249,7 +255,7 @@ impl<'a> Fit<'a> {
     }
 
     /// A day of the log, ready to simulate. Without fitted pauses, its agents take the breaks that its contacts suggest.
-    pub fn setup(&self, day: DayNumber, within_s: f64) -> Result<Setup, BacktestError> {
+    pub(crate) fn setup(&self, day: DayNumber, within_s: f64) -> Result<Setup, BacktestError> {
         let mut scenario = match self.pauses {
             Some(_) => self.with_shifts(day)?,
             None => self.log.recorded_day(day, &self.calibration, &self.policy_text, &self.streams)?,

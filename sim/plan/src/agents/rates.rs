@@ -58,7 +58,7 @@ impl Sum {
 
 impl Rates {
     /// `None` if the days show too few returns.
-    pub fn count(days: &[Day]) -> Option<Self> {
+    pub(crate) fn count(days: &[Day]) -> Option<Self> {
         let shifts = || days.iter().flat_map(|day| day.shifts.iter().map(move |shift| (day, shift)));
         let has_states = 2 * shifts().filter(|(_, shift)| shift.logged.is_some()).count() > shifts().count();
         let ends_s = std::iter::successors(Some(0.5), |end_s: &f64| Some(end_s + libm::round(0.06 * end_s).max(1.0)));
@@ -158,7 +158,7 @@ impl Rates {
 
     /// The rates with their multipliers, fitted in turn. With `by_agent`, each agent has multipliers too. Without agent states the
     /// rates while nobody waits are those with one waiting.
-    pub fn fit(&self, by_agent: bool) -> (Pauses, BTreeMap<AgentId, ByPhase>) {
+    pub(crate) fn fit(&self, by_agent: bool) -> (Pauses, BTreeMap<AgentId, ByPhase>) {
         let steps = self.steps();
         let mut base = vec![[1.0; 2]; steps.len()];
         // By the queue's level, the team's, and the agent.

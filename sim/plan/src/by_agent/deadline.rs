@@ -30,7 +30,7 @@ pub(super) struct Deadline {
 
 impl Deadline {
     /// `work` has the agent slots that come in each slot, and `late_share` is the share that may miss the deadline.
-    pub fn new<'a>(
+    pub(crate) fn new<'a>(
         problem: &Problem,
         starts: impl Iterator<Item = &'a Start>,
         work: &[f64],
@@ -62,7 +62,7 @@ impl Deadline {
     }
 
     /// Changes the margin, which stays at or above `least`, and lays the shifts out again.
-    pub fn adjust(&mut self, problem: &Problem, by: f64, least: f64) {
+    pub(crate) fn adjust(&mut self, problem: &Problem, by: f64, least: f64) {
         self.margin = (self.margin + by).clamp(least, 4.0);
         let slots = self.arrived.len() - 1;
         let tolerated = self.tolerated / (1.0 + 4.0 * self.margin.max(0.0));

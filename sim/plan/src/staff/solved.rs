@@ -21,7 +21,7 @@ pub(super) struct Solved {
 }
 
 impl Solved {
-    pub fn new(
+    pub(crate) fn new(
         workload: &Workload,
         options: &Options,
         method: Method,
@@ -50,7 +50,7 @@ impl Solved {
     }
 
     /// For work with a deadline beside other work: no formula applies to it, so each has the simulation's answer.
-    pub fn without_formulas(mut self, keeps_simulation: bool) -> Self {
+    pub(crate) fn without_formulas(mut self, keeps_simulation: bool) -> Self {
         if let Some(found) = &mut self.found {
             self.erlang_c.clone_from(&found.requirements);
             let in_time: f64 = self.rows.iter().zip(&self.erlang_c).map(|(row, of)| row.offered * of.service_level).sum();
@@ -61,7 +61,7 @@ impl Solved {
     }
 
     /// Both pools, by the better of their methods. Where one has no patience, Erlang C stands in for its Erlang A.
-    pub fn join(self, other: Self) -> Self {
+    pub(crate) fn join(self, other: Self) -> Self {
         let parts = [&self, &other];
         let offered = parts.map(|part| part.rows.iter().map(|row| row.offered).sum::<f64>());
         let mean = |levels: [Option<f64>; 2]| Some((levels[0]? * offered[0] + levels[1]? * offered[1]) / (offered[0] + offered[1]));

@@ -10,7 +10,7 @@ const OPEN_S: f64 = 8.0 * 3_600.0;
 
 /// When agents leave their desks.
 #[derive(Clone, Copy, Debug)]
-pub enum Habit {
+pub(crate) enum Habit {
     /// After a call, for an exponential time: with the first probability if nobody waits, otherwise with the second.
     AfterCalls { if_quiet: f64, if_busy: f64, mean_s: f64 },
     /// For so long in every hour, however many calls there are.
@@ -19,7 +19,7 @@ pub enum Habit {
 
 /// Handle times are log-normal with a mean of 190 s, followed by 4 s. Patience is exponential with a mean of 400 s.
 #[derive(Clone, Copy, Debug)]
-pub struct Desk {
+pub(crate) struct Desk {
     pub calls_an_hour: f64,
     pub habit: Habit,
 }
@@ -58,7 +58,7 @@ type Call = (f64, f64, Option<(usize, f64)>);
 
 impl Desk {
     /// One day for each entry of `agents`.
-    pub fn log(self, agents: &[usize], seed: u64) -> History {
+    pub(crate) fn log(self, agents: &[usize], seed: u64) -> History {
         let mut log = History::default();
         let mut random = Random(seed);
         let class = log.names().class("calls").expect("a class");

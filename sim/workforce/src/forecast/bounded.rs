@@ -42,12 +42,12 @@ impl<Q: Ord> Extent<Q> {
         self.days.map_or(0, |(first, last)| last - first + 1)
     }
 
-    pub fn is_exceeded(&self) -> bool {
+    pub(crate) fn is_exceeded(&self) -> bool {
         let (queues, days) = (self.queues.len(), self.day_count());
         self.has_long_name || queues > QUEUES_MAX || days > MAX_DAYS as i64 || queues as i64 * days * self.a_day > CELLS_MAX
     }
 
-    pub fn refusal(&self) -> Text {
+    pub(crate) fn refusal(&self) -> Text {
         let (queues, days) = (self.queues.len(), self.day_count());
         if self.has_long_name || queues > QUEUES_MAX {
             return text!(

@@ -214,6 +214,7 @@ impl Reading {
             options.values.extend(parsed("values", Some(value))?);
         }
         options.asks = true;
+        options.by_day = self.interval_min == Some(1_440);
         options.skips_bad = self.skip_bad;
         options.chat = self.chat;
         for pair in &self.map {
@@ -234,6 +235,7 @@ impl Reading {
                 "decimal" => reading.decimal = Some(value),
                 "unit" => reading.unit = Some(value),
                 "hour" => reading.hour = Some(value),
+                "interval" => reading.interval_min = value.parse().ok(),
                 "where" => reading.filters.push(value),
                 "skip-bad" => reading.skip_bad = true,
                 _ => reading.map.extend(value.split(',').map(str::to_owned)),

@@ -128,17 +128,17 @@ pub fn level_notes(series: &Series, events: &Events, first: DayNumber, lang: imp
     });
     let step = trend.step.map(|(day, size)| (day.date(), 100.0 * (size - 1.0))).map(|(day, percent)| match lang {
         Language::English => {
-            format!("{queue}: the volume changed by {percent:+.0} % on {day}. The forecast stays at the new level.")
+            format!("{queue}: the volume changed by {percent:+.0} % on {day}. The forecast stays at the new level; if that was a sale or a holiday, list its days in --events.")
         }
-        Language::Chinese => format!("{queue}：来量自 {day} 起变化 {percent:+.0} %。预测保持在新的水平。"),
+        Language::Chinese => format!("{queue}：来量自 {day} 起变化 {percent:+.0} %。预测保持在新的水平；若属促销或假期，请将这些日期列入 --events。"),
     });
     let unsettled = trend.unsettled.map(|size| 100.0 * (size - 1.0)).map(|percent| match lang {
         Language::English => format!(
-            "{queue}: the last week or two differ by {percent:+.0} % from the weeks before. The forecast follows them at least in part, and \
+            "{queue}: the last week or two differ by {percent:+.0} % from the weeks before. The forecast may lie anywhere between, and \
              its band widens. If that was a holiday or a sale, list those days in --events."
         ),
         Language::Chinese => format!(
-            "{queue}：最近一两周的来量与此前相差 {percent:+.0} %。预测至少部分跟随这一变化，区间随之变宽。若属假期或促销，请将这些日期列入 --events。"
+            "{queue}：最近一两周的来量与此前相差 {percent:+.0} %。预测可能介于两者之间，区间随之变宽。若属假期或促销，请将这些日期列入 --events。"
         ),
     });
     [incidents, growth, step, unsettled].into_iter().flatten().collect()

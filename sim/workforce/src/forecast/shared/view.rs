@@ -240,7 +240,7 @@ fn assumptions(staffed: &Staffed, lang: Language) -> Vec<String> {
             "会话随到随处理；邮件和工单请加 --deferred。",
         );
         notes.push(note.to_owned());
-    } else if options.patience_s.is_none() {
+    } else if options.patience_s.is_none() && staffed.total().abandonment <= 0.0 {
         notes.push(
             lang.say("Nobody abandons; give --patience to add Erlang A.", "假定无人放弃；给出 --patience 可加入 Erlang A。")
                 .to_owned(),
