@@ -2,7 +2,7 @@
 
 use crate::centre::{Centre, PersonId};
 use crate::error::{Error, ErrorKind, Language, Result, Text, text};
-use crate::jobs::{Job, Jobs, Owner, Progress};
+use crate::jobs::{Job, Jobs, Owner, Progress, Succession};
 use serde::Serialize;
 use std::sync::Arc;
 use tidegate_handler::internal::Records;
@@ -67,9 +67,19 @@ impl Context {
         topic: impl Into<String>,
         work: impl FnOnce(&Context, &Progress) -> Result<T> + Send + 'static,
     ) -> Result<Job> {
+        self.spawn_as(Succession::Replaces, topic, work)
+    }
+
+    /// The same, where it need not cancel that job.
+    pub(crate) fn spawn_as<T: Serialize>(
+        &self,
+        succession: Succession,
+        topic: impl Into<String>,
+        work: impl FnOnce(&Context, &Progress) -> Result<T> + Send + 'static,
+    ) -> Result<Job> {
         let cx = self.clone();
         let work = move |progress: &Progress| serde_json::to_value(work(&cx, progress)?).map_err(Error::internal);
-        self.jobs.spawn(&self.owner(), topic.into(), self.now_ms, Box::new(work))
+        self.jobs.spawn(&self.owner(), topic.into(), succession, self.now_ms, Box::new(work))
     }
 
     pub(crate) fn owner(&self) -> Owner<'_> {

@@ -52,10 +52,20 @@ struct State {
     requests: BTreeMap<u32, usize>,
 }
 
+/// How a job stands to its caller's other jobs on the same topic.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Succession {
+    /// Only the latest is wanted.
+    Replaces,
+    /// It holds input that would be lost, so it cancels none and none cancels it.
+    Adds,
+}
+
 struct Entry {
     id: String,
     tenant: u32,
     topic: String,
+    succession: Succession,
     caller_id: String,
     caller_name: String,
     created_ms: i64,
@@ -204,10 +214,11 @@ impl Jobs {
         Progress { threads: self.0.threads_per_job, stop: AtomicBool::new(false), stage: Mutex::default(), steps: Mutex::default() }
     }
 
-    pub(crate) fn spawn(&self, owner: &Owner<'_>, topic: String, now_ms: i64, work: Work) -> Result<Job> {
+    pub(crate) fn spawn(&self, owner: &Owner<'_>, topic: String, succession: Succession, now_ms: i64, work: Work) -> Result<Job> {
         let mut state = self.0.state.lock();
         for entry in &mut state.entries {
-            if entry.tenant == owner.tenant && entry.caller_id == owner.id && entry.topic == topic {
+            let is_same = entry.tenant == owner.tenant && entry.caller_id == owner.id && entry.topic == topic;
+            if is_same && [entry.succession, succession] == [Succession::Replaces; 2] {
                 entry.stop(Error::cancelled());
             } else if now_ms - entry.created_ms > AGE_MS_MAX {
                 let most = AGE_MS_MAX / MINUTE_MS;
@@ -232,6 +243,7 @@ impl Jobs {
             id: format!("{now_ms:x}-{}", state.sequence),
             tenant: owner.tenant,
             topic,
+            succession,
             caller_id: owner.id.to_owned(),
             caller_name: owner.name.to_owned(),
             created_ms: now_ms,

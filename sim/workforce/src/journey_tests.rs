@@ -163,3 +163,15 @@ fn the_accuracy_page_predicts_a_week_of_agents_who_pause() {
     assert!((number(&week["simulated"]) - actual).abs() <= 0.03, "{week}");
     assert!((number(&week["low"])..number(&week["high"])).contains(&actual), "{week}");
 }
+
+#[test]
+fn files_that_are_dropped_together_are_all_kept() {
+    let cx = context();
+    let bytes = std::fs::read(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/cases/work/pauses-when-quiet.csv.gz")).unwrap();
+    let jobs = ["a", "b", "c"].map(|name| send(&cx, "POST", &format!("data?name={name}.csv.gz&zone=UTC"), bytes.clone()));
+    let ids = jobs.map(|job| {
+        let Ok(Response::Json(job)) = job else { panic!("no job") };
+        finish(&cx, &serde_json::from_slice(&job).unwrap()).unwrap()["id"].as_str().unwrap().to_owned()
+    });
+    assert_eq!(ids.map(|id| get(&cx, &format!("data/{id}"))["summary"]["name"].take()), ["a.csv.gz", "b.csv.gz", "c.csv.gz"]);
+}

@@ -181,6 +181,15 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
     }
     if let (None, Some(path)) = (&args.scenario, &args.output) {
         write_intervals(path, args, &forecasts, &past.describe(args.chat)?, first, lang)?;
+        notes.extend(args.node.at.as_ref().map(|_| {
+            let warning = lang.say(
+                "A node's report has no channels, so `staff` takes every queue of this file for calls. For chats and mail, give it --queue \
+                 with --concurrency or --deferred, or download the forecast from Workforce, which knows each queue's work.",
+                "节点报表不含渠道，因此 `staff` 会把该文件中的所有技能组都按电话处理。对在线会话和邮件，请配合 --queue 给出 --concurrency 或 --deferred，\
+                 或从“排班管理”下载带有各技能组工作描述的预测。",
+            );
+            warning.to_owned()
+        }));
     }
     if let (Some(from), Some(to), Some(scenario)) = (&args.scenario, &args.output, &mut scenario) {
         put(from, scenario.base_mut(), &forecasts, args.keep_aht, lang)?;

@@ -8,7 +8,7 @@ use super::{day_of, rounded, weighted};
 use crate::command::{Command, file_name};
 use crate::context::Context;
 use crate::error::{Error, Language, Result, Text, text};
-use crate::jobs::{Job, Progress};
+use crate::jobs::{Job, Progress, Succession};
 use crate::operation::{File, NoContent, Operation, Request, Upload, delete, get, post, put};
 use crate::time::{Day, zone};
 use flate2::Compression;
@@ -327,7 +327,7 @@ fn add(cx: &Context, progress: &Progress, name: String, bytes: Vec<u8>, zone: &s
 fn upload(cx: &Context, request: &Request, Upload(bytes): Upload) -> Result<Job> {
     let (name, zone_name) = (file_name(&request.required::<String>("name")?), request.required::<String>("zone")?);
     zone("zone", &zone_name).map_err(|error| Error::parameter("zone", error.text))?;
-    cx.spawn(TOPIC, move |cx: &Context, progress: &Progress| {
+    cx.spawn_as(Succession::Adds, TOPIC, move |cx: &Context, progress: &Progress| {
         // What is not gzip gives an error at once; the reader says what is wrong with it.
         let unpacked = std::io::copy(&mut MultiGzDecoder::new(bytes.as_slice()).take(UNPACKED_BYTES_MAX + 1), &mut std::io::sink());
         if unpacked.is_ok_and(|bytes| bytes > UNPACKED_BYTES_MAX) {

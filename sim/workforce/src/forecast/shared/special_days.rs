@@ -132,7 +132,7 @@ pub fn level_notes(series: &Series, events: &Events, first: DayNumber, lang: imp
         }
         Language::Chinese => format!("{queue}：来量自 {day} 起变化 {percent:+.0} %。预测保持在新的水平；若属促销或假期，请将这些日期列入 --events。"),
     });
-    let unsettled = trend.unsettled.map(|size| 100.0 * (size - 1.0)).map(|percent| match lang {
+    let unsettled = trend.unsettled.filter(|_| step.is_none()).map(|size| 100.0 * (size - 1.0)).map(|percent| match lang {
         Language::English => format!(
             "{queue}: the last week or two differ by {percent:+.0} % from the weeks before. The forecast may lie anywhere between, and \
              its band widens. If that was a holiday or a sale, list those days in --events."
