@@ -4,7 +4,7 @@ use crate::support::run::tidegate;
 use serde_json::Value;
 
 fn case(name: &str) -> String {
-    format!("{}/tests/cases/work/{name}", env!("CARGO_MANIFEST_DIR"))
+    format!("{}/tests/cases/workload/{name}", env!("CARGO_MANIFEST_DIR"))
 }
 
 #[track_caller]

@@ -43,7 +43,7 @@ fn drop_file(cx: &Context, path: &str) -> Value {
 }
 
 fn forecast(cx: &Context, case: &str) -> String {
-    let data = drop_file(cx, &format!("tests/cases/work/{case}"));
+    let data = drop_file(cx, &format!("tests/cases/workload/{case}"));
     job(cx, "forecasts", json!({ "data": data })).unwrap()["id"].as_str().unwrap().to_owned()
 }
 
@@ -54,8 +54,10 @@ fn targets(cx: &Context, changes: Value) -> Value {
     targets
 }
 
-fn staffing(cx: &Context, forecast: &str, changes: Value) -> Value {
-    job(cx, &format!("forecasts/{forecast}/staffing"), json!({ "targets": targets(cx, changes), "replications": 48 })).unwrap()
+fn staffing(cx: &Context, forecast: &str, mut changes: Value) -> Value {
+    let queues = changes.as_object_mut().unwrap().remove("queues");
+    let body = json!({ "targets": targets(cx, changes), "queues": queues, "replications": 48 });
+    job(cx, &format!("forecasts/{forecast}/staffing"), body).unwrap()
 }
 
 /// A new week and its evaluation.
@@ -157,7 +159,7 @@ fn a_planners_own_forecast_is_staffed_and_scheduled() {
 #[test]
 fn the_accuracy_page_predicts_a_week_of_agents_who_pause() {
     let cx = context();
-    let data = drop_file(&cx, "tests/cases/work/pauses-when-quiet.csv.gz");
+    let data = drop_file(&cx, "tests/cases/workload/pauses-when-quiet.csv.gz");
     let week = job(&cx, "backtest", json!({ "data": data, "zone": "UTC" })).unwrap()["weeks"][0].take();
     let actual = number(&week["actual"]);
     assert!((number(&week["simulated"]) - actual).abs() <= 0.03, "{week}");
@@ -167,7 +169,7 @@ fn the_accuracy_page_predicts_a_week_of_agents_who_pause() {
 #[test]
 fn files_that_are_dropped_together_are_all_kept() {
     let cx = context();
-    let bytes = std::fs::read(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/cases/work/pauses-when-quiet.csv.gz")).unwrap();
+    let bytes = std::fs::read(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/cases/workload/pauses-when-quiet.csv.gz")).unwrap();
     let jobs = ["a", "b", "c"].map(|name| send(&cx, "POST", &format!("data?name={name}.csv.gz&zone=UTC"), bytes.clone()));
     let ids = jobs.map(|job| {
         let Ok(Response::Json(job)) = job else { panic!("no job") };

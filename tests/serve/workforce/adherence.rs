@@ -20,7 +20,7 @@ fn shifts_before_the_tenant_was_in_use_are_unknown() {
 }
 
 #[test]
-fn a_late_agent_appears_live_and_in_the_report() {
+fn a_late_agent_appears_live_but_the_report_begins_at_publication() {
     let stand = Stand::new();
     let (week, day) = (stand.publish_week(), stand.day(0));
     let shifts = person(&week, "1-0")["shifts"].take();
@@ -47,6 +47,7 @@ fn a_late_agent_appears_live_and_in_the_report() {
     let row = until("time on the queues", || {
         Some(person(&stand.get(&supervisor, "adherence"), "1-0")).filter(|row| row["figures"]["conformance"].as_f64() > Some(0.0))
     });
-    assert_eq!([&row["figures"]["late"], &row["exceptions"][0]["deviation"]], [&json!(1), &json!("late")]);
-    assert!(row["exceptions"][0]["length_ms"].as_i64() >= Some(two_hours_ms), "{row}");
+    // The week was first published two hours into the shift, and nobody could follow it before.
+    assert_eq!(row["figures"]["late"], 0);
+    assert!(row["figures"]["unknown_ms"].as_i64() >= Some(two_hours_ms), "{row}");
 }

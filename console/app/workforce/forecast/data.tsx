@@ -122,7 +122,8 @@ export function DataPage({ parts }: { parts: string[] }): VNode {
   const forecasting = useJob<Made>("forecast", (made) => navigate(href("forecast", [made.id])));
   const [file, busy] = [shown.data, reading.isRunning || forecasting.isRunning];
   const zone = file?.reading.zone ?? about.data?.zone ?? browserZone;
-  const apply = (wanted: Reading): Promise<void> => reading.start(() => api.put<Job>(path`data/${id}`, { revision: file?.revision, reading: wanted }));
+  const apply = ({ values, chat, ...wanted }: Reading): Promise<void> =>
+    reading.start(() => api.put<Job>(path`data/${id}`, { revision: file?.revision, reading: wanted, values, chat }));
   async function remove(): Promise<void> {
     await api.delete(path`data/${id}`);
     await list.reload();

@@ -9,7 +9,8 @@ import { t } from "./messages";
 import { Name } from "./parts";
 
 type Work = Schemas["WorkforceQueueWork"];
-type Targets = Partial<Schemas["WorkforceTargets"]>;
+/** A required field may be empty while it is typed. */
+export type Targets = Partial<Schemas["WorkforceTargets"]> & { queues?: Work[] };
 type Key = Exclude<keyof Work, "name" | "channel">;
 
 interface Props {

@@ -11,7 +11,7 @@ import { Mapping, type UnknownValues } from "../../ui/mapping";
 import type { Schemas } from "../api";
 import { t } from "./messages";
 import { Lines } from "./parts";
-import { INTERVAL_ROLES, LOG_ROLES, type Reading, roleOf, withRole } from "./roles";
+import { INTERVAL_ROLES, LOG_ROLES, type Reading, readingOf, roleOf, withRole } from "./roles";
 
 interface Props {
   file: Schemas["WorkforceData"];
@@ -55,7 +55,9 @@ export function Problems({ file, busy, apply }: Props): VNode | null {
   );
 }
 
-export function Columns({ file: { found, reading, summary }, busy, apply }: Props): VNode | null {
+export function Columns({ file, busy, apply }: Props): VNode | null {
+  const { found, summary } = file;
+  const reading = readingOf(file);
   const roles = found.is_call_log ? LOG_ROLES.map((one): Option => [one, t(`log-${one}`)]) : INTERVAL_ROLES.map((one): Option => [one, t(`holds-${one}`)]);
   const columns = found.columns.map((column) => {
     const role = roleOf(reading, column);
@@ -88,8 +90,8 @@ export function Columns({ file: { found, reading, summary }, busy, apply }: Prop
 }
 
 export function MoreOptions({ file, busy, apply }: Props): VNode {
-  const [reading, setReading] = useState(file.reading);
-  useEffect(() => setReading(file.reading), [file.summary.id, file.revision]);
+  const [reading, setReading] = useState(readingOf(file));
+  useEffect(() => setReading(readingOf(file)), [file.summary.id, file.revision]);
   const bind = binder(reading, setReading);
   // Errors name the command line's options.
   const flag = (name: string): { hint: string } => ({ hint: t("option-hint", { flag: `--${name}` }) });

@@ -2,7 +2,10 @@
 
 import type { Schemas } from "../api";
 
-export type Reading = Schemas["WorkforceReading"];
+export type Reading = Schemas["WorkforceReading"] & Partial<Pick<Schemas["WorkforceData"], "values" | "chat">>;
+
+/** A file's options, with those that the API keeps beside them. */
+export const readingOf = ({ reading, values, chat }: Schemas["WorkforceData"]): Reading => ({ ...reading, values, chat });
 export type Found = Pick<Schemas["WorkforceDataFound"], "columns" | "format" | "is_call_log">;
 export type FileColumn = Schemas["WorkforceDataColumn"];
 

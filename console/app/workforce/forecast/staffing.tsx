@@ -21,12 +21,14 @@ import { type Job, JobProgress, useJob } from "../job";
 import { href } from "../registry";
 import { t } from "./messages";
 import { type Chosen, dayRange, decimal, lastDay, Lines, QueuePicker, useZoom, WithVersion } from "./parts";
-import { QueueTargets } from "./queues";
+import { QueueTargets, type Targets as Draft } from "./queues";
 
 type Saved = Schemas["WorkforceSavedTargets"];
 type Staffing = Schemas["WorkforceStaffing"];
-/** A required field may be empty while it is typed. */
-type Draft = Partial<Schemas["WorkforceTargets"]>;
+
+/** The API has the queues' entries beside the targets. */
+const bodyOf = ({ queues = [], ...targets }: Draft): { targets: Draft; queues: Draft["queues"] } => ({ targets, queues });
+const draftOf = ({ targets, queues }: Saved): Draft => (queues.length > 0 ? { ...targets, queues } : targets);
 
 const TYPING_MS = 400;
 
@@ -109,11 +111,11 @@ function Answer({ staffing, level }: { staffing: Staffing; level?: number }): VN
 
 function Shown({ version, picker, first }: Chosen & { first: Saved }): VNode {
   const [saved, setSaved] = useState(first);
-  const [targets, setTargets] = useState<Draft>(first.targets);
+  const [targets, setTargets] = useState(draftOf(first));
   const [queue, setQueue] = useState("");
   const [answer, setAnswer] = useState<{ key?: string; staffing?: Staffing; error?: unknown }>({});
   const [form, simulating, action] = [useRef<HTMLFormElement>(null), useRef(""), useAction()];
-  const [below, wanted] = [path`forecasts/${version.id}/staffing`, { targets, queue: queue || undefined }];
+  const [below, wanted] = [path`forecasts/${version.id}/staffing`, { ...bodyOf(targets), queue: queue || undefined }];
   const key = JSON.stringify([wanted, language.value]);
   const job = useJob<Staffing>("staffing", (staffing) => simulating.current === key && setAnswer({ key, staffing }));
   function simulate(): void {
@@ -145,11 +147,11 @@ function Shown({ version, picker, first }: Chosen & { first: Saved }): VNode {
   const levelOf = (name: string): number | undefined =>
     [...(targets.queues ?? []), ...(answer.staffing?.queues ?? [])].find((one) => one.name === name && one.service_level)?.service_level ?? targets.service_level;
   const [level, ...otherLevels] = new Set(names.map(levelOf));
-  const isChanged = JSON.stringify(targets) !== JSON.stringify(saved.targets);
+  const isChanged = JSON.stringify(targets) !== JSON.stringify(draftOf(saved));
   async function save(): Promise<void> {
     if (!isChanged) return;
-    const stored = await api.put<Saved>("targets", { revision: saved.revision, targets });
-    setSaved({ ...stored, targets: targets as Saved["targets"] });
+    const stored = await api.put<Saved>("targets", { revision: saved.revision, ...bodyOf(targets) });
+    setSaved({ ...stored, ...bodyOf(targets) } as Saved);
     toast(t("targets-saved"), "good");
   }
   async function saveWorkbook(): Promise<void> {

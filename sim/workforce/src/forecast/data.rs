@@ -151,6 +151,10 @@ struct Shown {
     summary: Summary,
     revision: u64,
     reading: Reading,
+    /// What cell values stand for, such as `Direction:Inc=inbound`.
+    values: Vec<String>,
+    /// Whether a call log's contacts are chats, of which an agent may have several.
+    chat: bool,
     found: Found,
     /// The rows that were used, and what was assumed.
     notes: Vec<String>,
@@ -179,6 +183,10 @@ struct HistoryRequest {
 struct Correction {
     revision: u64,
     reading: Reading,
+    /// What cell values stand for, such as `Direction:Inc=inbound`. By default they stay as they are.
+    values: Option<Vec<String>>,
+    /// Whether a call log's contacts are chats. By default it stays as it is.
+    chat: Option<bool>,
 }
 
 /// The result of a job that stored something.
@@ -371,12 +379,15 @@ fn take_history(cx: &Context, _: &Request, body: HistoryRequest) -> Result<Job> 
     })
 }
 
-fn correct(cx: &Context, request: &Request, body: Correction) -> Result<Job> {
+fn correct(cx: &Context, request: &Request, mut body: Correction) -> Result<Job> {
+    body.reading.values = body.values.clone().unwrap_or_default();
     body.reading.options()?;
     let Versioned { key, revision, value: mut data } = require(cx, request.param("id"))?;
     if revision != body.revision {
         return Err(Error::stale());
     }
+    body.reading.values = body.values.unwrap_or(data.reading.values);
+    body.reading.chat = body.chat.unwrap_or(data.reading.chat);
     data.reading = body.reading;
     cx.spawn(TOPIC, move |cx: &Context, progress: &Progress| {
         data.examine(bytes_of(cx, &key)?, progress)?;
@@ -390,7 +401,7 @@ fn list(cx: &Context, _: &Request) -> Result<List> {
 }
 
 fn show(cx: &Context, request: &Request) -> Result<Shown> {
-    let Versioned { key, revision, value: data } = require(cx, request.param("id"))?;
+    let Versioned { key, revision, value: mut data } = require(cx, request.param("id"))?;
     Ok(Shown {
         summary: data.summary(&key),
         revision,
@@ -398,6 +409,8 @@ fn show(cx: &Context, request: &Request) -> Result<Shown> {
         details: said(cx, &data.details),
         problems: said(cx, &data.problems),
         command: Command::new(data.args()).file(&data.name, format!("data/{key}/file")),
+        values: std::mem::take(&mut data.reading.values),
+        chat: std::mem::take(&mut data.reading.chat),
         reading: data.reading,
         found: data.found,
     })

@@ -32,6 +32,25 @@ pub(crate) struct QueueWork {
     backlog: Option<f64>,
 }
 
+/// One queue's work in a response, which may gain fields. They mean the same as in a request.
+#[derive(Serialize, ToSchema)]
+#[schema(as = WorkforceShownQueueWork)]
+pub(super) struct ShownWork {
+    name: String,
+    channel: Option<String>,
+    concurrency: Option<u16>,
+    service_level: Option<f64>,
+    within_s: Option<f64>,
+    patience_s: Option<f64>,
+    backlog: Option<f64>,
+}
+
+impl From<QueueWork> for ShownWork {
+    fn from(QueueWork { name, channel, concurrency, service_level, within_s, patience_s, backlog }: QueueWork) -> Self {
+        Self { name, channel, concurrency, service_level, within_s, patience_s, backlog }
+    }
+}
+
 impl QueueWork {
     /// What is known of a forecast's queue.
     pub(super) fn of(queue: &Volumes) -> Self {
@@ -50,10 +69,10 @@ impl QueueWork {
 
     pub(super) fn check(all: &[Self]) -> Result<()> {
         if all.len() > QUEUES_MAX {
-            return Err(Error::invalid("/targets/queues", text!("At most {QUEUES_MAX} queues", "最多 {QUEUES_MAX} 个技能组")));
+            return Err(Error::invalid("/queues", text!("At most {QUEUES_MAX} queues", "最多 {QUEUES_MAX} 个技能组")));
         }
         for (at, own) in all.iter().enumerate() {
-            let invalid = |field: &str, text| Err(Error::invalid(format!("/targets/queues/{at}/{field}"), text));
+            let invalid = |field: &str, text| Err(Error::invalid(format!("/queues/{at}/{field}"), text));
             if own.name.len() > 400 || own.channel.as_ref().is_some_and(|name| !["voice", "chat", "email"].contains(&name.as_str()))
             {
                 return invalid("channel", text!("Choose voice, chat or email", "请选择 voice、chat 或 email"));

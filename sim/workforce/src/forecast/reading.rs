@@ -65,11 +65,12 @@ pub(super) struct Reading {
     /// Whether an interval without a row had no contacts.
     #[serde(default)]
     sparse: bool,
-    /// What cell values stand for, such as `Direction:Inc=inbound`.
+    // The API has this field and the next beside the reading, whose published fields are fixed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    values: Vec<String>,
-    /// Whether a call log's contacts are chats, of which an agent may have several.
+    #[schema(ignore)]
+    pub(super) values: Vec<String>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schema(ignore)]
     pub(super) chat: bool,
 }
 
@@ -228,7 +229,7 @@ impl Reading {
 
     /// These options with further ones, each a flag's name and its value.
     fn with(&self, way: &[(&str, String)]) -> Remedy {
-        let mut reading = self.clone();
+        let mut reading = Self { values: Vec::new(), chat: false, ..self.clone() };
         for (flag, value) in way.iter().cloned() {
             match flag {
                 "dates" => reading.dates = Some(value),

@@ -1,7 +1,7 @@
 //! The Staffing step: a forecast's file goes through the reader and the calculation of `tidegate staff`.
 
 use super::demand::no_aht;
-use super::describe::QueueWork;
+use super::describe::{QueueWork, ShownWork};
 use super::shared::{Input, View, channel_of, margin_notes, pool_notes, staff_intervals, staff_refusal, xlsx};
 use super::versions::FORECAST_FILE;
 use super::{Forecast, Targets, load, number_of, option};
@@ -48,6 +48,8 @@ pub(super) fn operations() -> Vec<Operation> {
 #[schema(as = WorkforceStaffingRequest)]
 struct Wanted {
     targets: Targets,
+    /// What differs for single queues; by default the saved entries.
+    queues: Option<Vec<QueueWork>>,
     /// Only this queue; by default all.
     queue: Option<String>,
     /// Of the simulation: 12 to 600; by default by the volume.
@@ -71,7 +73,7 @@ struct Staffing {
     /// On which terms the queues were staffed, and how sure the result is.
     notes: Vec<String>,
     /// What the history and the policy say of each queue, before the targets' entries.
-    queues: Vec<QueueWork>,
+    queues: Vec<ShownWork>,
     starts_ms: Vec<i64>,
     /// Agents at work, in all queues.
     agents: Vec<u32>,
@@ -130,7 +132,8 @@ impl Totals {
 }
 
 /// The forecast, once the request is known to fit it, and what was known of its queues before the request.
-fn checked(cx: &Context, request: &Request, wanted: &mut Wanted) -> Result<(Forecast, Vec<QueueWork>)> {
+fn checked(cx: &Context, request: &Request, wanted: &mut Wanted) -> Result<(Forecast, Vec<ShownWork>)> {
+    wanted.targets.queues = wanted.queues.take().map_or_else(|| super::targets(cx).map(|saved| saved.queues), Ok)?;
     wanted.targets.check()?;
     if wanted.replications.is_some_and(|count| !(REPLICATIONS_MIN..=REPLICATIONS_MAX).contains(&count)) {
         let text = text!(
@@ -141,7 +144,7 @@ fn checked(cx: &Context, request: &Request, wanted: &mut Wanted) -> Result<(Fore
     }
     let mut forecast = load(cx, request.param("id"))?;
     forecast.describe_by_policy(cx)?;
-    let known = forecast.queues.iter().map(QueueWork::of).collect();
+    let known = forecast.queues.iter().map(QueueWork::of).map(ShownWork::from).collect();
     wanted.targets = forecast.describe(&wanted.targets);
     let chosen = forecast.chosen(wanted.queue.as_deref()).map_err(|error| Error::invalid("/queue", error.text))?;
     if let Some(at) = chosen.into_iter().find(|at| forecast.queues[*at].lacks_aht()) {

@@ -1,6 +1,6 @@
 //! The service targets and assumptions of the Staffing step. The saved ones are the defaults of a new schedule.
 
-use super::describe::QueueWork;
+use super::describe::{QueueWork, ShownWork};
 use super::option;
 use crate::context::Context;
 use crate::error::{Error, Result, text};
@@ -43,8 +43,9 @@ pub(crate) struct Targets {
     /// Paid hours a week of a full-time agent.
     pub(crate) fte_hours: f64,
     pub(crate) hourly_cost: Option<f64>,
-    /// What differs for single queues.
+    // The API has the queues' entries beside the targets, whose published fields are fixed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(ignore)]
     pub(crate) queues: Vec<QueueWork>,
 }
 
@@ -78,6 +79,8 @@ struct Saved {
     /// 0 before the first change.
     revision: u64,
     targets: Targets,
+    /// What differs for single queues.
+    queues: Vec<ShownWork>,
     /// The shrinkage that was measured and adopted.
     measured_shrinkage: Option<f64>,
 }
@@ -88,6 +91,8 @@ struct Saved {
 struct Replacement {
     revision: u64,
     targets: Targets,
+    /// What differs for single queues. By default the saved entries stay.
+    queues: Option<Vec<QueueWork>>,
 }
 
 /// A share as the command line is given it: a percentage with at most two decimals.
@@ -196,10 +201,16 @@ pub(super) fn measured_shrinkage(cx: &Context) -> Result<Option<f64>> {
 
 fn show(cx: &Context, _: &Request) -> Result<Saved> {
     let (revision, targets) = saved(cx)?;
-    Ok(Saved { revision, targets, measured_shrinkage: measured_shrinkage(cx)? })
+    shown(cx, revision, targets)
 }
 
-fn replace(cx: &Context, _: &Request, Replacement { revision, targets }: Replacement) -> Result<Saved> {
+fn shown(cx: &Context, revision: u64, mut targets: Targets) -> Result<Saved> {
+    let queues = std::mem::take(&mut targets.queues).into_iter().map(ShownWork::from).collect();
+    Ok(Saved { revision, targets, queues, measured_shrinkage: measured_shrinkage(cx)? })
+}
+
+fn replace(cx: &Context, _: &Request, Replacement { revision, mut targets, queues }: Replacement) -> Result<Saved> {
+    targets.queues = queues.map_or_else(|| saved(cx).map(|(_, old)| old.queues), Ok)?;
     targets.check()?;
-    Ok(Saved { revision: cx.store.put(KEY, revision, &targets)?, targets, measured_shrinkage: measured_shrinkage(cx)? })
+    shown(cx, cx.store.put(KEY, revision, &targets)?, targets)
 }
