@@ -44,8 +44,8 @@ fn a_late_agent_appears_live_but_the_report_begins_at_publication() {
         assert!(answer.status < 300, "{}", answer.text);
     }
     until("the agent is ready", || (person(&stand.get(&supervisor, "adherence/live"), "1-0")["state"] == "ready").then_some(()));
-    let row = until("time on the queues", || {
-        Some(person(&stand.get(&supervisor, "adherence"), "1-0")).filter(|row| row["figures"]["conformance"].as_f64() > Some(0.0))
+    let row = until("the time since publication", || {
+        Some(person(&stand.get(&supervisor, "adherence"), "1-0")).filter(|row| row["figures"]["scheduled_ms"].as_i64() > Some(0))
     });
     // The week was first published two hours into the shift, and nobody could follow it before.
     assert_eq!(row["figures"]["late"], 0);
