@@ -122,11 +122,13 @@ fn a_rise_that_lasts_is_no_run_of_incidents() {
 #[test]
 fn after_a_holiday_that_nobody_listed_the_forecast_warns_and_its_band_reaches_the_usual_volume() {
     let dir = tempfile::tempdir().expect("a directory");
-    let found =
-        answer("forecast", &daily(&dir, |day| if day >= 42 { 0.4 + (day % 3) as f64 / 10.0 } else { 1.0 }), &["--days", "1"]);
-    assert!(found["notes"].to_string().contains("holiday"), "{}", found["notes"]);
-    let high = &found["series"][0]["days"][0]["intervals"][0]["quantiles"]["q95"];
-    assert!(high.as_f64() > Some(750.0), "{high}");
+    for (level, days) in [(0.5, 14), (0.3, 14), (0.2, 7), (0.6, 10)] {
+        let file = daily(&dir, |day| if day >= 56 - days { level * (0.8 + (day % 3) as f64 / 5.0) } else { 1.0 });
+        let found = answer("forecast", &file, &["--days", "1"]);
+        assert!(found["notes"].to_string().contains("holiday"), "{level}: {}", found["notes"]);
+        let high = &found["series"][0]["days"][0]["intervals"][0]["quantiles"]["q95"];
+        assert!(high.as_f64() > Some(950.0), "{level}: {high}");
+    }
 }
 
 #[test]
@@ -185,4 +187,36 @@ fn a_roster_column_that_names_absences_counts_whatever_its_header() {
     };
     roster("Present").ends(1, &["left out: 1 (off or absent)"]);
     roster("Regular").ends(3, &["--value Attendance:Regular=MEANING"]);
+}
+
+#[test]
+fn a_roster_column_of_marks_is_shown_as_an_assumption_and_can_be_explained() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let scenario = format!("{}/examples/scenarios/shifts.toml", env!("CARGO_MANIFEST_DIR"));
+    for (header, marks) in [("Krank?", ["N", "N", "Y"]), ("OOO flag", ["", "", "x"]), ("是否到岗", ["是", "是", "否"])] {
+        let rows = marks.into_iter().enumerate().map(|(at, mark)| format!("A{at},order desk,09:00,10:00,{mark}"));
+        let file = written(&dir, &format!("agent,group,start,end,{header}"), rows);
+        let plan = ["plan", &scenario, "--roster", &file];
+        tidegate(plan).ends(1, &["count as working", &format!("status={header}"), &format!("{header}:{}=off", marks[2])]);
+        let map = format!("status={header}");
+        let values = [format!("{header}:{}=off", marks[2]), format!("{header}:{}=working", marks[0])];
+        tidegate([&plan[..], &["--map", &map, "--value", &values[0], "--value", &values[1]]].concat())
+            .ends(1, &["left out: 1 (off or absent)"]);
+    }
+}
+
+#[test]
+fn equal_days_get_equal_agents_and_the_margin_has_its_cost() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let rows = dates(14).flat_map(|(_, date)| (8..18).map(move |hour| format!("{date} {hour:02}:00,{},240", 60 + 15 * (hour % 5))));
+    let file = written(&dir, "start,offered,aht_s", rows);
+    let found = answer("staff", &file, &[]);
+    let agents: Vec<&Value> = found["intervals"].as_array().expect("intervals").iter().map(|of| &of["scheduled"]).collect();
+    assert!(agents.len() == 140 && agents.chunks(10).all(|day| day == &agents[..10]), "{agents:?}");
+    let hours = |method: &str| found["totals"][method]["agent_hours"].as_f64().expect("hours");
+    assert!(
+        hours("simulated") <= 1.03 * hours("erlang_c") + found["margin_hours"].as_f64().expect("the margin's cost"),
+        "{}",
+        found["totals"]
+    );
 }

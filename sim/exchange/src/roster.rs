@@ -3,6 +3,7 @@
 //! A row is one activity, or a whole shift with its breaks in further columns.
 
 mod breaks;
+mod marks;
 
 use crate::intake::ReadError;
 use crate::moment::{Moment, Written};
@@ -12,6 +13,7 @@ use crate::table::names::{key, listed};
 use crate::table::{Options, Row, Source, Table, Understood, any_of, dates, note};
 use jiff::SignedDuration;
 use jiff::civil::Date;
+use marks::Marks;
 
 const AGENT: &[&str] = &["agent", "agent name", "name", "employee", "坐席", "座席", "姓名", "员工"];
 const GROUP: &[&str] = &["group", "team", "组", "班组", "技能组"];
@@ -85,12 +87,14 @@ pub fn read(source: &mut Source, options: &Options, defaults: &Defaults, bytes_m
         table.leave_out(status, note!("off or absent", "休息或缺勤"), |text| listed(OFF, &key(text)));
     }
     let breaks = breaks::find(&mut table)?;
+    let mut marks = Marks::of_free_columns(&table);
     table.compare_spellings(agent);
     let (mut text, mut lines, mut line) = ("agent,group,activity,start,end\n".to_owned(), Vec::new(), 2);
     let mut local = false;
     while text.len() <= bytes_max {
         let Some(row) = table.next_row()? else { break };
         let Some((from, until)) = times.read(&row)? else { continue };
+        marks.see(&row);
         local |= matches!(from, Written::Local(_)) || matches!(until, Written::Local(_));
         let [from, until] = [from, until].map(|written| match written {
             Written::Exact(moment) => moment,
@@ -122,6 +126,7 @@ pub fn read(source: &mut Source, options: &Options, defaults: &Defaults, bytes_m
             text.push_str(&record);
         }
     }
+    marks.assume(&mut table);
     if activity.is_none() && breaks.is_empty() {
         table.note(note!("no activity column: every row is work", "没有活动列：每行均按工作计"));
     }

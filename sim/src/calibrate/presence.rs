@@ -174,7 +174,8 @@ fn next_wait(waiting: &[(i64, i64)], at: At) -> Option<At> {
 
 /// As [`shifts`], but read from `states` for the agents whom they cover; and how many those are.
 pub(super) fn logged_shifts(day: &DayServices, states: &DayStates) -> (Vec<Shift>, u64) {
-    let (mut shifts, mut logged) = (shifts(day), 0);
+    let mut shifts = shifts(day);
+    let mut logged = 0;
     for shift in &mut shifts {
         let Some(spans) = at_work(states, shift.agent, &day.services[&shift.agent]) else { continue };
         shift.present = Service { from: spans[0].from, until: spans[spans.len() - 1].until };
@@ -203,7 +204,8 @@ impl Turns {
     /// was taken who had been idle for less: the middle between that and his service. Who was never passed over was there as long
     /// as others were taken.
     fn gone(&self, skills: &BTreeSet<ClassId>, from: At) -> At {
-        let (mut passed_over, mut last) = (None, from);
+        let mut passed_over = None;
+        let mut last = from;
         for turns in skills.iter().filter_map(|class| self.0.get(class)) {
             let later = &turns[turns.partition_point(|(taken, _)| *taken <= from)..];
             let passed = later.iter().find(|(_, idle)| *idle > from).map(|(taken, _)| *taken);

@@ -508,7 +508,8 @@ impl Floor<'_> {
     pub(super) fn releases(&mut self, slot: u32, now: u64) {
         let contact = &self.contacts[slot as usize];
         let demand = &self.setup.demands[usize::from(contact.demand)];
-        let (id, units) = (contact.agent, demand.weight);
+        let id = contact.agent;
+        let units = demand.weight;
         let number = contact.number;
         self.tell(Happened::Releases { at_ms: now, contact: number, agent: id });
         self.forget(slot);

@@ -68,7 +68,10 @@ impl Trend {
 
     /// The relative variance that it adds to a day ahead: growth may stop or double, and an unsettled level may go back.
     pub(super) fn variance(&self, day: DayNumber) -> f64 {
-        libm::pow(0.5 * libm::log(self.factor(day)), 2.0) + libm::pow(0.5 * libm::log(self.unsettled.unwrap_or(1.0)), 2.0)
+        let size = self.unsettled.unwrap_or(1.0);
+        // The day's factor is a Gamma, whose 95 % quantile lies about 1.7 deviations above its mean, up to a deviation of 3.
+        let back = if size < 1.0 { ((1.0 / size - 1.0) / 1.6).min(3.0) } else { 0.5 * libm::log(size) };
+        libm::pow(0.5 * libm::log(self.factor(day)), 2.0) + back * back
     }
 
     /// Whether it changes any day.
@@ -131,7 +134,8 @@ pub(super) fn step(days: &[(f64, f64)], size_min: f64, latest: usize) -> Option<
         (at, levels, squares.sum::<f64>())
     });
     let (at, [old, new], squares) = tried.min_by(|a, b| a.2.total_cmp(&b.2))?;
-    let (size, since) = (new - old, &days[at..]);
+    let size = new - old;
+    let since = &days[at..];
     let error = (squares / (days.len() - 2) as f64 * (1.0 / at as f64 + 1.0 / since.len() as f64)).sqrt();
     let has_lasted = since.len() >= if size > 0.0 { STEP_DAYS.0 } else { STEP_DAYS.1 };
     let holds = since.iter().all(|day| (day.1 - old) / size > 0.5);

@@ -32,7 +32,8 @@ pub fn read_answer(
         &[&["unique_id"], &["ds"], &["y"]],
         lang,
         |table| {
-            let (queue, start) = (table.require(&["unique_id"])?, table.require(&["ds"])?);
+            let queue = table.require(&["unique_id"])?;
+            let start = table.require(&["ds"])?;
             // Paths are told apart by their order.
             table.column(&["path_id"])?;
             // `q05`, `q5` and `q975` are the shares 0.05, 0.5 and 0.975.

@@ -181,15 +181,6 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
     }
     if let (None, Some(path)) = (&args.scenario, &args.output) {
         write_intervals(path, args, &forecasts, &past.describe(args.chat)?, first, lang)?;
-        notes.extend(args.node.at.as_ref().map(|_| {
-            let warning = lang.say(
-                "A node's report has no channels, so `staff` takes every queue of this file for calls. For chats and mail, give it --queue \
-                 with --concurrency or --deferred, or download the forecast from Workforce, which knows each queue's work.",
-                "节点报表不含渠道，因此 `staff` 会把该文件中的所有技能组都按电话处理。对在线会话和邮件，请配合 --queue 给出 --concurrency 或 --deferred，\
-                 或从“排班管理”下载带有各技能组工作描述的预测。",
-            );
-            warning.to_owned()
-        }));
     }
     if let (Some(from), Some(to), Some(scenario)) = (&args.scenario, &args.output, &mut scenario) {
         put(from, scenario.base_mut(), &forecasts, args.keep_aht, lang)?;
@@ -217,24 +208,29 @@ fn names_of(series: &Series) -> [String; 2] {
 /// The history's series, those that were asked for.
 fn series(args: &Forecast, lang: Lang) -> Result<Past, Failure> {
     let mut past = match Client::of(&args.node, args.tenant, lang)? {
-        Some(client) => Past { queues: node::read(&client, args, lang)?, ..Past::default() },
+        Some(client) => node::read(&client, args, lang)?,
         None => history::read(&args.history, &args.read, false, args.chat, lang)?,
     };
     let mut all = std::mem::take(&mut past.queues);
     if args.queues.is_empty() {
         history::keep_live(&mut all, &mut past.input);
     }
+    // A queue's name also stands for each of its channels.
+    let is_named = |series: &Series, name: &String| {
+        let channel = past.stated.get(&series.id).map_or("", |work| &work.channel);
+        names_of(series).contains(name) || series.id == format!("{name}/{channel}")
+    };
     for name in &args.queues {
-        if !all.iter().any(|(series, _)| names_of(series).contains(name)) {
+        if !all.iter().any(|(series, _)| is_named(series, name)) {
             let what = lang.say("is not a queue in the history, which has", "不是历史数据中的队列，其中有");
             return Err(Failure::Input(anyhow!("--queue: “{name}” {what} {}", listed(all.iter().map(|(series, _)| &series.id)))));
         }
     }
-    let wanted = all
-        .into_iter()
-        .filter(|(series, _)| args.queues.is_empty() || names_of(series).iter().any(|name| args.queues.contains(name)));
+    let wanted =
+        all.into_iter().filter(|(series, _)| args.queues.is_empty() || args.queues.iter().any(|name| is_named(series, name)));
     let wanted = wanted.map(|(series, handled)| Ok((checked(series, &args.sources(), args.sparse)?, handled)));
-    Ok(Past { queues: wanted.collect::<Result<_, Failure>>()?, ..past })
+    let queues = wanted.collect::<Result<_, Failure>>()?;
+    Ok(Past { queues, ..past })
 }
 
 /// Refuses a series that spans too many days, and fills the gaps of a sparse one.

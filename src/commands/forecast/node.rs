@@ -1,8 +1,10 @@
-//! A running node's queue report as the history of a forecast.
+//! A running node's past as the history of a forecast.
 //!
-//! The report is asked for in pieces, completed with zeros, and read as an interval file.
+//! A forecast for `staff` needs each queue's channels and work, so it comes from the history that the Workforce pages use. Any other
+//! comes from the queue report, which is asked for in pieces and completed with zeros. Both are read as an interval file.
 
 use super::Forecast;
+use super::history::Past;
 use crate::cli::reading::Origin;
 use crate::commands::history::{Client, Period, universal};
 use crate::commands::intervals::told;
@@ -13,13 +15,13 @@ use jiff::civil::Date;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Cursor;
-use tidegate_exchange::history::{Handled, History};
+use std::ops::Range;
+use tidegate_exchange::history::History;
 use tidegate_exchange::intake::Reading;
 use tidegate_exchange::table::{Options, Source};
 use tidegate_history::{Interval, boundaries};
-use tidegate_model::{TenantId, Timestamp};
-use tidegate_sim::forecast::series::Series;
-use tidegate_workforce::internal::forecast::{Counts, interval_file};
+use tidegate_model::{Millis, TenantId, Timestamp};
+use tidegate_workforce::internal::forecast::{Counts, Input, interval_file, interval_series};
 
 const INTERVAL_MINUTES: u32 = 30;
 const DAY_MINUTES: u32 = 1_440;
@@ -53,34 +55,66 @@ struct Volumes {
     queues: BTreeMap<(String, String), BTreeMap<i64, Counts>>,
 }
 
-pub fn read(client: &Client, args: &Forecast, lang: Lang) -> Result<Vec<(Series, Handled)>, Failure> {
+pub fn read(client: &Client, args: &Forecast, lang: Lang) -> Result<Past, Failure> {
     let from = if let Some(Origin::Start(from)) = args.read.from { Some(from) } else { None };
     let period = Period::new(from, args.node.to, args.read.zone.as_ref())?;
-    let volumes = volumes(client, &period, args.read.interval.unwrap_or(INTERVAL_MINUTES), args.today)?;
-    if volumes.queues.is_empty() {
+    let minutes = args.read.interval.unwrap_or(INTERVAL_MINUTES);
+    let interval = interval_of(minutes)?;
+    let latest = if args.today { client.now } else { period.midnight(period.date(client.now), 0) };
+    let range = period.from.unwrap_or_default()..period.to.map_or(latest, |to| to.min(latest));
+    let first = first_day(client, client.tenant()?, &period, range.start, range.end)?;
+    let is_for_staffing = args.output.is_some() && args.scenario.is_none() && minutes != DAY_MINUTES;
+    let file = if is_for_staffing {
+        described_file(client, &period, first, range.end, minutes)?
+    } else {
+        let volumes = volumes(client, &period, first, range, minutes, interval)?;
+        interval_file(&volumes.intervals, &volumes.queues, |_, _| None, &period.zone).context("the intervals cannot be written")?
+    };
+    if file.trim_ascii_end().split(|byte| *byte == b'\n').nth(1).is_none() {
         return Err(Failure::Input(anyhow!("{}: no contact asked for an agent in this range; check --from and --to", client.at)));
     }
-    let file =
-        interval_file(&volumes.intervals, &volumes.queues, |_, _| None, &period.zone).context("the intervals cannot be written")?;
     let (mut source, mut history) = (Source::new(Cursor::new(file), &client.at), History::default());
     let reading = Reading { zone: args.read.zone.clone(), ..Reading::default() };
     let read = tidegate_exchange::intervals::read(&mut source, &reading, &Options::default(), &mut history);
     match read.map_err(|error| told(error, lang))?.0.faults.first.first() {
         Some(fault) => Err(Failure::Input(anyhow!("{}", fault.told(lang.language())))),
-        None => Ok(history.into_series()),
+        None if is_for_staffing => {
+            let (queues, stated) =
+                interval_series(history, &mut Input::default(), lang.into()).map_err(|problem| anyhow!(problem))?;
+            Ok(Past { queues, stated, ..Past::default() })
+        }
+        None => Ok(Past { queues: history.into_series(), ..Past::default() }),
     }
 }
 
-/// Only whole intervals, from the day of the first contact, up to midnight or with `today` up to now.
-fn volumes(client: &Client, period: &Period, minutes: u32, today: bool) -> Result<Volumes, Failure> {
+fn described_file(client: &Client, period: &Period, first: Date, end: Timestamp, minutes: u32) -> Result<Vec<u8>, Failure> {
+    let mut query = Period { from: None, to: None, ..period.clone() }.report_query()?;
+    let last = period.date(end.before(Millis(1)));
+    query.extend(
+        [("from", first.to_string()), ("to", last.to_string()), ("interval_min", minutes.to_string())]
+            .map(|(name, value)| (name, Some(value))),
+    );
+    client.bytes(client.tenant()?, "workforce/history", &query)
+}
+
+/// A report's interval, with its name.
+fn interval_of(minutes: u32) -> Result<(&'static str, Interval), Failure> {
     let wanted = if minutes == DAY_MINUTES { Interval::Day } else { Interval::Minutes(minutes.try_into().unwrap_or(0)) };
-    let Some((name, interval)) = Interval::ALL.into_iter().find(|(_, interval)| *interval == wanted) else {
-        return Err(Failure::Input(anyhow!("--interval: a node reports intervals of 5, 15, 30, 60 or 1440 minutes")));
-    };
-    let (tenant, mut volumes) = (client.tenant()?, Volumes::default());
-    let latest = if today { client.now } else { period.midnight(period.date(client.now), 0) };
-    let (from, to) = (period.from.unwrap_or_default(), period.to.map_or(latest, |to| to.min(latest)));
-    let first = first_day(client, tenant, period, from, to)?;
+    let found = Interval::ALL.into_iter().find(|(_, interval)| *interval == wanted);
+    found.ok_or_else(|| Failure::Input(anyhow!("--interval: a node reports intervals of 5, 15, 30, 60 or 1440 minutes")))
+}
+
+/// The whole intervals of the range, from the day `first` on.
+fn volumes(
+    client: &Client,
+    period: &Period,
+    first: Date,
+    Range { start: from, end: to }: Range<Timestamp>,
+    minutes: u32,
+    (name, interval): (&str, Interval),
+) -> Result<Volumes, Failure> {
+    let tenant = client.tenant()?;
+    let mut volumes = Volumes::default();
     let days = i64::from((PIECE_INTERVALS * minutes / DAY_MINUTES).min(PIECE_DAYS));
     let pieces = (0..).map(|piece| (period.midnight(first, piece * days), period.midnight(first, (piece + 1) * days)));
     let mut with_ai = BTreeSet::new();

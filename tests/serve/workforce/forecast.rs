@@ -1,6 +1,8 @@
 //! From a Genesys export to the staffing: the pages' figures equal those of the commands that they show.
 
-use super::stand::Stand;
+use super::stand::{ADMIN, Stand};
+use crate::serve::workplace::get;
+use crate::support::run::tidegate;
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::Command;
@@ -78,4 +80,47 @@ fn the_commands_that_the_pages_show_give_the_same_forecast_and_staffing() {
         );
         assert!(page["workbook"].as_str().is_some_and(|zip| zip.starts_with("UEs")));
     }
+}
+
+fn history(stand: &Stand) -> rusqlite::Connection {
+    rusqlite::Connection::open(stand.site.path("data/history/history.sqlite")).expect("the history")
+}
+
+#[test]
+fn a_forecast_from_a_node_is_the_pages_with_each_queues_work() {
+    let stand = Stand::new();
+    // The command begins with the day of the oldest contact, and the stand's past has only their stays in queues.
+    let oldest = "INSERT INTO contact (tenant, id, conversation, customer, account, queue, class, began_ms, ended_ms, outcome, reason, agent,
+        offers, segments, transfers, talk_ms, wrap_up_ms, disposition, by_ai, by_human, is_waiting, last_segment, automation, ticket_kind,
+        ticket_due_ms, ticket_from) SELECT 1, contact, printf('%032x', 1), '', 1, queue, 0, entered_ms, ended_ms, 'served', 0, 1, 1, 1, 0, 0, 0,
+        0, 0, 1, 0, 1, '', 0, NULL, '' FROM stay ORDER BY entered_ms LIMIT 1";
+    history(&stand).execute(oldest, []).expect("stored");
+    let page = stand.ask(ADMIN, "GET", &format!("forecasts/{}/file", stand.forecast()), Value::Null).text;
+    let token = stand.site.path("planner.token").display().to_string();
+    std::fs::write(&token, stand.token("supervisor")).expect("written");
+    let file = stand.site.path("forecast.csv").display().to_string();
+    let node = format!("http://{}", stand.node.address());
+    let options = ["--tenant", "1", "--token-file", &token, "--zone", &stand.shop.zone(), "--days", "14", "-o", &file];
+    tidegate([&["forecast", "--at", &node], &options[..]].concat()).ends(0, &[]);
+    assert!(page.contains("channel") && page.contains("chats_at_once"), "{}", &page[..300]);
+    assert_eq!(
+        std::fs::read_to_string(&file).expect("a forecast").lines().take(100).collect::<Vec<_>>(),
+        page.lines().take(100).collect::<Vec<_>>()
+    );
+}
+
+#[test]
+fn a_nodes_own_weeks_are_predicted_from_those_before() {
+    let stand = Stand::new();
+    let found = stand.finish(ADMIN, &stand.ok(ADMIN, "POST", "backtest", json!({ "zone": stand.shop.zone() })));
+    let weeks = found["weeks"].as_array().expect("weeks");
+    assert!(weeks.len() >= 5 && found["command"].is_null(), "{found}");
+    let midnight = |day: &str| {
+        let day: jiff::civil::Date = day.parse().expect("a day");
+        day.in_tz(&stand.shop.zone()).expect("a zone").timestamp().as_millisecond()
+    };
+    let range = [midnight(weeks[1]["week"].as_str().expect("a day")), midnight(&stand.day(0))];
+    let count = "SELECT count(*) FROM stay WHERE entered_ms >= ?1 AND entered_ms < ?2";
+    let stored: i64 = history(&stand).query_row(count, range, |row| row.get(0)).expect("a count");
+    assert_eq!(weeks[1..].iter().filter_map(|week| week["offered"].as_i64()).sum::<i64>(), stored, "{found}");
 }

@@ -272,7 +272,8 @@ impl Centre for NodeCentre {
         let Range { start, end } = self.recorded(from, timestamp(to_ms))?;
         // Before its first contact, the tenant was not in use.
         let scope = traffic_scope(&self.history, self.tenant).map_err(unreadable)?;
-        let (start, mut starts) = (scope.since.unwrap_or(end).clamp(start, end), vec![from]);
+        let start = scope.since.unwrap_or(end).clamp(start, end);
+        let mut starts = vec![from];
         while let Some(last) = starts.last().copied().filter(|last| *last < end) {
             let until = end.min(last + Millis(DAYS_AT_ONCE * DAY.0));
             let part = boundaries(last, until, interval, zone).map_err(unreadable)?;

@@ -20,14 +20,15 @@ use tidegate_handler::internal::{Error, text};
 use tidegate_history::History;
 use tidegate_model::TenantId;
 use tidegate_router::node::Cells;
-use tidegate_router::replicated::Shelf;
-use tidegate_services::internal::{self as services, Deciding, Family, Feature, KeepsTenant, Reading, Replicas, TenantStore};
+use tidegate_services::internal::{
+    self as services, Deciding, Family, Feature, KeepsTenant, Reading, Replicas, Stores, TenantStore,
+};
 use tidegate_workforce::internal::{Caller, Context, Jobs, Language, Records};
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 
 const FAMILY: Family = Family::of(&kinds::WORKFORCE);
-/// The most that a tenant may store, compressed. Every node keeps all of it in memory.
+/// The most that a tenant may store, compressed.
 const BYTES_MAX: u64 = 64 << 20;
 /// What precedes an operation's own path.
 const PREFIX: &str = "/v1/tenants/{tenant}/workforce/";
@@ -44,7 +45,7 @@ const SWEEP: Duration = Duration::from_secs(2);
 pub struct Workforce {
     cells: Cells,
     history: History,
-    shelf: Arc<dyn Shelf>,
+    stores: Stores,
     deciding: Arc<Deciding>,
     keeps: KeepsTenant,
     runtime: Handle,
@@ -85,7 +86,7 @@ impl Workforce {
         let workforce = Arc::new(Self {
             cells: cells.clone(),
             history: context.history.clone(),
-            shelf: context.documents.shelf(),
+            stores: Stores::new(context),
             deciding: Deciding::new(context),
             keeps: Arc::clone(&context.keeps),
             runtime: Handle::current(),
@@ -112,9 +113,8 @@ impl Workforce {
 
     /// There is one for each tenant, since two stores would not wait for each other's writes.
     fn tenant(&self, id: TenantId) -> Arc<Tenant> {
-        let store = |replicas: Arc<dyn Replicas>| {
-            Arc::new(TenantStore::new(FAMILY, id, Arc::clone(&self.shelf), replicas).limited(BYTES_MAX, store_is_full()))
-        };
+        let store =
+            |replicas: Arc<dyn Replicas>| Arc::new(self.stores.of(FAMILY, id, replicas).limited(BYTES_MAX, store_is_full()));
         let new = || {
             let [staff, agents, public] = [(); 3].map(|()| Arc::new(Semaphore::new(LANE_MAX)));
             let (store, own_copy) = (store(self.deciding.clone()), store(Arc::new(Reading)));

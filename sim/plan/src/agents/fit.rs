@@ -196,7 +196,8 @@ impl<'a> Fit<'a> {
         setup.replicate_observed(seed, number, &mut setup.tallies(), &mut |happened| match happened {
             Happened::Asks { at_ms, contact, demand } => {
                 let class = classes[demand as usize];
-                let (ended, standing) = (Ended::BeforeAsking, Standing::Unknown);
+                let ended = Ended::BeforeAsking;
+                let standing = Standing::Unknown;
                 contacts.insert(contact, Observed { class, asked: At(at_ms as i64), ended, agent: None, customer: None, standing });
             }
             Happened::HangsUp { at_ms, contact } => {

@@ -150,7 +150,8 @@ fn by_group(needs: &Needs, on_queue: &[Vec<i32>]) -> Vec<Vec<f64>> {
     let mut need = vec![vec![0.0; intervals]; on_queue.len()];
     for (row, at) in needs.rows.iter().filter(|row| row.is_whole).flat_map(|row| (0..intervals).map(move |at| (row, at))) {
         let there = |g: &usize| f64::from(on_queue[*g].iter().skip(at * needs.of_interval).take(needs.of_interval).sum::<i32>());
-        let (all, agents) = (row.groups.iter().map(there).sum::<f64>(), f64::from(row.rostered(at, needs)) * row.presence);
+        let all = row.groups.iter().map(there).sum::<f64>();
+        let agents = f64::from(row.rostered(at, needs)) * row.presence;
         for g in &row.groups {
             need[*g][at] = agents * if all > 0.0 { there(g) / all } else { f64::from(*g == row.groups[0]) };
         }

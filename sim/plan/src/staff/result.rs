@@ -170,7 +170,8 @@ impl Staffed {
                 |(of, row): (&Requirement, &Row)| Requirement { scheduled: scheduled(of.agents.into(), row.shrinkage), ..*of };
             each.iter().zip(rows).map(one).collect()
         };
-        let (erlang_c, erlang_a) = (with_shrinkage(erlang_c), erlang_a.as_deref().map(with_shrinkage));
+        let erlang_c = with_shrinkage(erlang_c);
+        let erlang_a = erlang_a.as_deref().map(with_shrinkage);
         let simulated = found.map(|found| with_shrinkage(&found.requirements));
         let total = |each: &[Requirement], simulated_service_level| Total {
             simulated_service_level,

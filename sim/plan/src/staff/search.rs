@@ -186,7 +186,8 @@ fn firsts_alike(rows: &[Row]) -> Vec<usize> {
 /// Gives equal days the results of all of them, so that chance does not staff them differently.
 fn share_between_equal_days(sums: &mut [IntervalSums], firsts: &[usize]) {
     for (at, first) in firsts.iter().enumerate().filter(|(at, first)| at != *first) {
-        let (own, all) = (sums[at], &mut sums[*first]);
+        let own = sums[at];
+        let all = &mut sums[*first];
         all.served_within.merge(&own.served_within);
         all.abandoned.merge(&own.abandoned);
         all.wait_ms.merge(&own.wait_ms);

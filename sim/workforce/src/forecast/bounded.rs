@@ -43,12 +43,14 @@ impl<Q: Ord> Extent<Q> {
     }
 
     pub(crate) fn is_exceeded(&self) -> bool {
-        let (queues, days) = (self.queues.len(), self.day_count());
+        let queues = self.queues.len();
+        let days = self.day_count();
         self.has_long_name || queues > QUEUES_MAX || days > MAX_DAYS as i64 || queues as i64 * days * self.a_day > CELLS_MAX
     }
 
     pub(crate) fn refusal(&self) -> Text {
-        let (queues, days) = (self.queues.len(), self.day_count());
+        let queues = self.queues.len();
+        let days = self.day_count();
         if self.has_long_name || queues > QUEUES_MAX {
             return text!(
                 "A history has at most {QUEUES_MAX} queues, with names of at most {QUEUE_NAME_BYTES_MAX} bytes; check the queue column",
@@ -89,7 +91,8 @@ impl intake::Sink for Clocked {
     fn take(&mut self, row: &IntervalRow) -> Result<(), Refusal> {
         let local_s = row.start.local_s();
         let shows_again = |by_s: i64| self.zone.as_ref().is_some_and(|zone| zone.at(row.start.utc_s + by_s).local_s() == local_s);
-        let (is_first, is_second) = (shows_again(3_600), shows_again(-3_600));
+        let is_first = shows_again(3_600);
+        let is_second = shows_again(-3_600);
         if is_first || is_second {
             let seen = self.ambiguous.entry(DayNumber(local_s.div_euclid(86_400))).or_default();
             seen.first |= is_first;
@@ -102,7 +105,8 @@ impl intake::Sink for Clocked {
 
 impl intake::Sink for Bounded<'_, Clocked, (String, String)> {
     fn take(&mut self, row: &IntervalRow) -> Result<(), Refusal> {
-        let (queue, channel) = (row.queue(), row.label(Label::Channel));
+        let queue = row.queue();
+        let channel = row.label(Label::Channel);
         self.extent.has_long_name |= queue.len() + channel.len() > QUEUE_NAME_BYTES_MAX;
         self.extent.a_day = self.extent.a_day.max(86_400 / i64::from(row.interval_s.max(1)));
         self.extent.add((queue.to_owned(), channel.to_owned()), row.start.local_s().div_euclid(86_400));

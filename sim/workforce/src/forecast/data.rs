@@ -1,15 +1,16 @@
 //! The Data step: history files that a planner drops or a node supplies, and how each was understood.
 
+use super::describe::add_policy;
 use super::doubts::repeated_hour;
-use super::node::{call_log, history_file};
+use super::node::{fitted_work, history_file};
 use super::reading::{Read, Reading, Remedy, UnknownValues, read};
-use super::shared::{KEPT_DAYS, describe_log};
+use super::shared::KEPT_DAYS;
 use super::{day_of, rounded, weighted};
 use crate::command::{Command, file_name};
 use crate::context::Context;
 use crate::error::{Error, Language, Result, Text, text};
 use crate::jobs::{Job, Progress, Succession};
-use crate::operation::{File, NoContent, Operation, Request, Upload, delete, get, post, put};
+use crate::operation::{Access, File, NoContent, Operation, Request, Upload, delete, get, post, put};
 use crate::time::{Day, zone};
 use flate2::Compression;
 use flate2::read::{GzEncoder, MultiGzDecoder};
@@ -17,9 +18,8 @@ use serde::{Deserialize, Serialize};
 use std::io::Read as _;
 use std::sync::Arc;
 use tidegate_handler::internal::{Change, Stored, Versioned};
-use tidegate_plan::internal::FITTED_DAYS;
 use tidegate_sim::calibrate::DayNumber;
-use tidegate_sim::run::Crew;
+use tidegate_sim::run::{Alone, Crew};
 use utoipa::ToSchema;
 
 const FILE_KIND: &str = "data-file";
@@ -46,6 +46,16 @@ pub(super) fn operations() -> Vec<Operation> {
             .named("takeWorkforceHistory", "Make a history file of the node's own history")
             .says("It ends with yesterday. The job's result has its `id`.")
             .audited("workforce.data.history")
+            .on_node(),
+        get("history", download_history)
+            .named("downloadWorkforceHistory", "Download the node's own history, with each queue's channels and work")
+            .says("A CSV file of volumes by interval. It has no rows if no contact asked for an agent.")
+            .query("zone", "The IANA time zone of the centre's clock.")
+            .query("from", "The first day.")
+            .query("to", "The last day. Of today it gives the whole intervals.")
+            .query("interval_min", "The length of an interval: 5, 15, 30 (the default) or 60.")
+            .access(Access::Approve)
+            .heavy()
             .on_node(),
         get("data/{id}", show).named("getWorkforceData", "Show how a history file was understood").with_revision(),
         put("data/{id}", correct)
@@ -360,8 +370,7 @@ fn take_history(cx: &Context, _: &Request, body: HistoryRequest) -> Result<Job> 
     cx.spawn(TOPIC, move |cx: &Context, progress: &Progress| {
         progress.stage(text!("Counting contacts", "正在统计会话"));
         let today = Day::of(cx.now_ms, &rules);
-        let (log, channels) = call_log(cx.centre()?, today.plus(-(FITTED_DAYS as i32)), today, &rules)?;
-        let described = describe_log(&log, &channels, true, progress).map_err(super::backtest::refused)?;
+        let described = fitted_work(cx.centre()?, today, &rules, progress)?;
         let days = (today.plus(-7 * i32::from(weeks)), today);
         let file = history_file(cx.centre()?, days, minutes * 60, &rules, Some(&described))?.ok_or_else(|| {
             Error::refused(text!(
@@ -377,6 +386,21 @@ fn take_history(cx: &Context, _: &Request, body: HistoryRequest) -> Result<Job> 
         GzEncoder::new(file.as_slice(), Compression::fast()).read_to_end(&mut packed).map_err(Error::internal)?;
         add(cx, progress, name + ".gz", packed, &body.zone, true)
     })
+}
+
+fn download_history(cx: &Context, request: &Request) -> Result<File> {
+    let rules = zone("zone", &request.required::<String>("zone")?).map_err(|error| Error::parameter("zone", error.text))?;
+    let minutes = request.optional::<u32>("interval_min")?.unwrap_or(30);
+    if ![5, 15, 30, 60].contains(&minutes) {
+        return Err(Error::parameter("interval_min", text!("Choose 5, 15, 30 or 60 minutes", "请选择 5、15、30 或 60 分钟")));
+    }
+    let today = Day::of(cx.now_ms, &rules);
+    let end = request.required::<Day>("to")?.min(today).plus(1);
+    let first = request.required::<Day>("from")?.min(end);
+    let mut described = fitted_work(cx.centre()?, end.min(today), &rules, &Alone)?;
+    add_policy(cx, described.iter_mut().map(|(name, of)| (name.as_str(), of.channel.as_str(), &mut of.work)))?;
+    let file = history_file(cx.centre()?, (first, end), minutes * 60, &rules, Some(&described))?;
+    Ok(File::new("history.csv", "text/csv; charset=utf-8", file.unwrap_or_default()))
 }
 
 fn correct(cx: &Context, request: &Request, mut body: Correction) -> Result<Job> {

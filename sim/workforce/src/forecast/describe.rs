@@ -122,16 +122,7 @@ impl QueueWork {
 impl Forecast {
     /// Adds what a node's policy and people say.
     pub(super) fn describe_by_policy(&mut self, cx: &Context) -> Result<()> {
-        let Some((centre, active)) = cx.centre.as_ref().and_then(|centre| Some((centre, centre.policy().ok()?))) else {
-            return Ok(());
-        };
-        let people = centre.people()?;
-        for volumes in &mut self.queues {
-            if let Some(queue) = active.queue_of(&volumes.name, &volumes.channel) {
-                by_policy(volumes, queue, &active, &people);
-            }
-        }
-        Ok(())
+        add_policy(cx, self.queues.iter_mut().map(|queue| (queue.name.as_str(), queue.channel.as_str(), &mut queue.work)))
     }
 
     /// The share of the work, of one queue or of all, whose agents' pauses are simulated.
@@ -174,9 +165,21 @@ impl Targets {
     }
 }
 
-fn by_policy(volumes: &mut Volumes, queue: &Queue, active: &ActivePolicy, people: &[Person]) {
-    let channel = channel_of(&volumes.name, &volumes.channel);
-    let work = &mut volumes.work;
+/// Adds what a node's policy and people say to the work of these series, each with its name and channel.
+pub(super) fn add_policy<'a>(cx: &Context, series: impl Iterator<Item = (&'a str, &'a str, &'a mut Work)>) -> Result<()> {
+    let Some((centre, active)) = cx.centre.as_ref().and_then(|centre| Some((centre, centre.policy().ok()?))) else {
+        return Ok(());
+    };
+    let people = centre.people()?;
+    for (name, channel, work) in series {
+        if let Some(queue) = active.queue_of(name, channel) {
+            by_policy(work, channel_of(name, channel), queue, &active, &people);
+        }
+    }
+    Ok(())
+}
+
+fn by_policy(work: &mut Work, channel: Option<Channel>, queue: &Queue, active: &ActivePolicy, people: &[Person]) {
     let within_ms = queue.mail_within_ms.filter(|_| channel == Some(Channel::Mail)).unwrap_or(queue.within_ms);
     let within_s = within_ms as f64 / 1e3;
     if within_s >= DEADLINE_MIN_S && channel != Some(Channel::Voice) {

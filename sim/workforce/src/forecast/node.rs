@@ -1,6 +1,6 @@
 //! A node's own history as an interval file, and as a call log.
 
-use super::shared::{Counts, Descriptions, interval_file};
+use super::shared::{Counts, Descriptions, describe_log, interval_file};
 use crate::centre::{AgentState, Centre};
 use crate::error::{Error, Result};
 use crate::time::Day;
@@ -8,8 +8,10 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_exchange::Channel;
+use tidegate_plan::internal::FITTED_DAYS;
 use tidegate_sim::calibrate::read::Sink;
 use tidegate_sim::calibrate::{At, Ended, History, Observed, Service, Standing};
+use tidegate_sim::run::Crew;
 
 /// The whole intervals of the days from `first` to before `end` that the node knows. `None` if they had no contacts.
 ///
@@ -42,6 +44,12 @@ pub(super) fn history_file(
     (!queues.is_empty()).then(|| interval_file(&intervals, &queues, work, zone).map_err(Error::internal)).transpose()
 }
 
+/// Each queue's work by [`series_name`], fitted on the latest days before `end`.
+pub(super) fn fitted_work(centre: &dyn Centre, end: Day, zone: &TimeZone, crew: &dyn Crew) -> Result<Descriptions> {
+    let (log, channels) = call_log(centre, end.plus(-(FITTED_DAYS as i32)), end, zone)?;
+    describe_log(&log, &channels, true, crew).map_err(super::backtest::refused)
+}
+
 fn series_name(queue: &str, channel: &str) -> String {
     format!("{queue}/{channel}")
 }
@@ -53,7 +61,8 @@ pub(super) fn call_log(centre: &dyn Centre, first: Day, end: Day, zone: &TimeZon
     let mut classes = BTreeSet::new();
     // A day at a time, because each reading is bounded.
     for day in (0..first.days_until(end)).map(|days| first.plus(days)) {
-        let (from_ms, to_ms) = (day.start_ms(zone), day.plus(1).start_ms(zone));
+        let from_ms = day.start_ms(zone);
+        let to_ms = day.plus(1).start_ms(zone);
         let contacts = centre.contacts(from_ms, to_ms)?;
         let periods = if contacts.is_empty() { Vec::new() } else { centre.state_periods(from_ms, to_ms)?.rows };
         for period in periods.iter().filter(|period| !matches!(period.state, AgentState::Paused | AgentState::NotResponding)) {

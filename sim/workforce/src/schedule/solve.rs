@@ -29,7 +29,8 @@ pub(super) fn first_week(forecast: &Forecast) -> Day {
 /// A week without shifts or people.
 pub(super) fn blank(cx: &Context, forecast: &Forecast, week: Day) -> Result<Schedule> {
     let demand = forecast.demand(week, WEEK_DAYS as u16).map_err(|error| error.at("/week"))?;
-    let (targets, settings) = (forecast::targets(cx)?.beside_entries(), Settings::load(cx)?.0);
+    let targets = forecast::targets(cx)?.beside_entries();
+    let settings = Settings::load(cx)?.0;
     let mut schedule = Schedule {
         week,
         zone: forecast.zone.clone(),

@@ -276,7 +276,8 @@ fn notes(schedule: &Schedule, is_node: bool) -> Vec<Text> {
     }
     let saved = (schedule.targets.service_level, schedule.targets.within_s);
     for (queue, route) in schedule.demand.queues.iter().zip(&schedule.routes) {
-        let (name, level) = (&queue.name, (1e3 * route.service_level).round() / 10.0);
+        let name = &queue.name;
+        let level = (1e3 * route.service_level).round() / 10.0;
         let within = if route.can_wait { (route.within_s / 36.0).round() / 100.0 } else { route.within_s };
         let [unit, unit_zh] = if route.can_wait { ["h", "小时"] } else { ["s", "秒"] };
         if (route.service_level, route.within_s) != saved {

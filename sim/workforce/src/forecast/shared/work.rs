@@ -111,7 +111,8 @@ pub fn pool_notes(pools: &[Pooled], lang: Language) -> Vec<String> {
                 Language::Chinese => format!("{queues}：有时限的工作，于 {open} 处理；{hours} 个工作小时内完成 {level} %。"),
             });
         } else if pools.len() > 1 {
-            let (within_s, chats) = (options.within_s, options.concurrency.unwrap_or(1));
+            let within_s = options.within_s;
+            let chats = options.concurrency.unwrap_or(1);
             let patience = options.patience_s.map(f64::round);
             let patience =
                 patience.map(|mean| if is_english { format!(", patience {mean} s") } else { format!("，耐心 {mean} 秒") });
