@@ -1,6 +1,7 @@
 //! Shared with other Tidegate crates only; not covered by the compatibility promise.
 
 pub use crate::placement::check_placement;
+pub use crate::records::{Mode, RecordError, RecordLock, RecordStore, TRIES, keep_records};
 pub use crate::stores::documents::{Relay, Written, read_document_as_leader, relay_writes, write_document_as_leader};
 pub use crate::stores::files::{DraftStore, discard_drafts, drafts, share_drafts};
 pub use crate::stores::transfer::{Differing, Feed, Listing, Transfer};

@@ -35,6 +35,7 @@ mod monitor;
 mod moves;
 mod peers;
 mod placement;
+mod records;
 mod responses;
 mod routing_table;
 mod site;
@@ -547,6 +548,9 @@ impl Cluster {
         if !self.inner.ended.swap(true, Ordering::AcqRel) {
             // Its replica votes on until the last cell has gone.
             self.inner.group.set_eligible(false);
+            if let Some(records) = self.inner.depot.records.get() {
+                records.close(self).await;
+            }
             self.inner.site.leave().await;
         }
     }

@@ -29,7 +29,7 @@ impl Cluster {
     }
 
     /// The newest version that every node knows.
-    fn known_by_all(&self) -> Option<u32> {
+    pub(super) fn known_by_all(&self) -> Option<u32> {
         self.least_of_all(self.inner.decides, |news| news.decides)
     }
 

@@ -42,6 +42,10 @@ pub enum ServiceId {
     Sockets = 11,
     /// What the API asks about the users and tenants of another shard.
     Administration = 12,
+    /// The record store: changes on their way to its leader, and copies of it.
+    Records = 13,
+    /// The engine that replicates the record store's log.
+    RecordLog = 14,
 }
 
 impl ServiceId {
@@ -60,6 +64,8 @@ impl ServiceId {
             10 => Self::Moves,
             11 => Self::Sockets,
             12 => Self::Administration,
+            13 => Self::Records,
+            14 => Self::RecordLog,
             _ => return None,
         })
     }

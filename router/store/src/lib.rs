@@ -15,6 +15,7 @@ pub mod keys;
 pub mod notes;
 #[doc(hidden)]
 pub mod object_files;
+mod records;
 pub mod replicated;
 pub mod webhook;
 
@@ -32,6 +33,13 @@ pub mod internal {
         Opened, customer_of, is_record_key, open_record, record_key, seal_in_conversation, seal_record,
     };
     pub use crate::keys::shared::{blank_key, is_blank_key};
+
+    /// The record store.
+    pub mod records {
+        pub use crate::documents::ordered::{Convert, Converted, Merging, Ordered, is_merged, record_of};
+        pub use crate::documents::transaction::{Transaction, Written};
+        pub use crate::records::*;
+    }
 
     /// The kind of a document's object.
     pub fn document_kind(name: &crate::replicated::Name) -> u8 {

@@ -31,6 +31,8 @@ struct Inner {
     held: BTreeMap<Name, Object>,
     /// Tenants whose objects are no longer kept.
     deleted: BTreeSet<TenantId>,
+    /// Which objects are kept elsewhere now, and are refused here.
+    has_left: Option<fn(&Name) -> bool>,
     digests: Digests,
 }
 
@@ -41,6 +43,12 @@ impl Inner {
             self.digests.turn(&old.name, &old.version);
         }
     }
+}
+
+/// The object that a file holds, by the file's name.
+pub(crate) fn name_of_file(file: &str) -> Option<Name> {
+    let (tenant, of) = file.strip_suffix(".note")?.split_once('-')?;
+    Some(Name { tenant: TenantId(tenant.parse().ok()?), of: of.parse().ok()? })
 }
 
 impl ObjectFiles {
@@ -61,6 +69,17 @@ impl ObjectFiles {
             announcing: Mutex::new(()),
             watchers: RwLock::default(),
         })
+    }
+
+    /// Refuses these objects from now on and forgets them. With `removes_files`, for good.
+    pub(crate) fn give_up(&self, has_left: fn(&Name) -> bool, removes_files: bool) -> io::Result<()> {
+        let _writing = self.writing.lock();
+        let mut inner = self.inner.write();
+        inner.has_left = Some(has_left);
+        let Inner { held, digests, .. } = &mut *inner;
+        held.extract_if(.., |name, _| has_left(name)).for_each(|(name, old)| digests.turn(&name, &old.version));
+        drop(inner);
+        if removes_files { self.dir.remove_where(&|file| name_of_file(file).is_some_and(|name| has_left(&name))) } else { Ok(()) }
     }
 
     /// Calls `changed` after each object that is written here or arrives from another node.
@@ -115,7 +134,8 @@ impl Shelf for ObjectFiles {
 
     fn keep(&self, objects: &[Object]) -> io::Result<()> {
         let _writing = self.writing.lock();
-        for object in objects {
+        let has_left = self.inner.read().has_left.unwrap_or(|_| false);
+        for object in objects.iter().filter(|object| !has_left(&object.name)) {
             if self.inner.read().held.get(&object.name).is_some_and(|held| held.version >= object.version) {
                 continue;
             }
@@ -128,6 +148,9 @@ impl Shelf for ObjectFiles {
             // Only now: nobody is told of an object that is not durable.
             self.inner.write().put(object.clone());
             self.watchers.read().iter().for_each(|changed| changed(object.name));
+        }
+        if objects.iter().any(|object| has_left(&object.name)) {
+            return Err(io::Error::other("this kind of document is in the record store now"));
         }
         Ok(())
     }

@@ -3,6 +3,7 @@
 use super::{Asked, Kind, Told};
 use crate::Cluster;
 use std::sync::Arc;
+use tidegate_model::NodeId;
 use tidegate_model::port::BoxFuture;
 use tidegate_store::replicated::{Name, Object, Shelf, newest};
 
@@ -37,6 +38,11 @@ pub async fn write_document_as_leader(cluster: &Cluster, term: u64, object: Obje
 }
 
 impl Cluster {
+    /// Takes over the documents that another node has newer.
+    pub(crate) async fn copy_documents_from(&self, peer: NodeId) -> Option<()> {
+        self.take_over(peer, Kind::Documents, self.inner.depot.shelf(Kind::Documents)?).await
+    }
+
     /// Tells all nodes of a write. False when no majority has it.
     pub(super) async fn tell_all(&self, asked: Asked, written: Written) -> bool {
         let relayed = async {

@@ -138,6 +138,7 @@ pub(crate) struct Depot {
     hooks: OnceLock<Arc<dyn Shelf>>,
     pub(crate) tokens: OnceLock<Arc<dyn Shelf>>,
     documents: OnceLock<Arc<dyn Shelf>>,
+    pub(crate) records: OnceLock<Arc<crate::records::RecordLog>>,
     relay: OnceLock<documents::Relay>,
     pub(crate) files: OnceLock<Arc<dyn files::Rack>>,
     pub(crate) drafts: OnceLock<Arc<dyn files::DraftStore>>,
@@ -167,6 +168,7 @@ impl Default for Depot {
             hooks: OnceLock::new(),
             tokens: OnceLock::new(),
             documents: OnceLock::new(),
+            records: OnceLock::new(),
             relay: OnceLock::new(),
             files: OnceLock::new(),
             drafts: OnceLock::new(),
@@ -246,7 +248,7 @@ impl Cluster {
     }
 
     /// Whose answers count, and how many are enough: those who vote in the log's group, and all that are listed to vote before that is known.
-    fn voters(&self) -> (BTreeSet<NodeId>, usize) {
+    pub(crate) fn voters(&self) -> (BTreeSet<NodeId>, usize) {
         let voters = self.inner.group.status().voters;
         let voters: BTreeSet<NodeId> = if voters.is_empty() { self.voting() } else { voters }.into_iter().collect();
         let majority = voters.len() / 2 + 1;
@@ -362,7 +364,7 @@ impl Cluster {
                 alike += usize::from(both && voters.contains(&peer));
                 all &= both;
             }
-            depot.compared.fetch_add(u64::from(all), Ordering::AcqRel);
+            depot.compared.fetch_add(u64::from(all && self.records_have_settled()), Ordering::AcqRel);
             if alike >= majority
                 && !depot.current.swap(true, Ordering::AcqRel)
                 && let Some(keys) = depot.keys()

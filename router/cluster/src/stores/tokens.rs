@@ -43,7 +43,7 @@ impl Cluster {
         self.inner.depot.stale_grants.fetch_add(1, Ordering::AcqRel);
         let cluster = self.clone();
         self.inner.runtime.spawn(async move {
-            while !cluster.copy_from_majority(kind).await {
+            while !(cluster.copy_from_majority(kind).await && (kind != Kind::Documents || cluster.catch_up_on_records().await)) {
                 if cluster.has_ended() {
                     return;
                 }
@@ -64,7 +64,7 @@ impl Cluster {
             return true;
         }
         let copy = |kind| async move { depot.shelf(kind).is_none() || self.copy_from(kind, None).await };
-        let is_copied = tokio::join!(copy(Kind::Tokens), copy(Kind::Documents)) == (true, true);
+        let is_copied = tokio::join!(copy(Kind::Tokens), copy(Kind::Documents)) == (true, true) && self.catch_up_on_records().await;
         if is_copied {
             *last = Copied { began: Some(began), gaps };
         }

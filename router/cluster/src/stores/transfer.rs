@@ -190,6 +190,11 @@ impl Transfer {
         Some(Self { home: home.clone(), tenant, term: home.reign()?.0 })
     }
 
+    /// The term in which it leads.
+    pub fn term(&self) -> u64 {
+        self.term
+    }
+
     /// Whether this node still leads in the same term.
     pub fn is_current(&self) -> bool {
         self.home.reign().is_some_and(|reign| reign.0 == self.term)

@@ -115,3 +115,5 @@ pub const TICKET_REPLIES: u32 = 11;
 pub const FORCED_CANCEL: u32 = 11;
 /// A tenant keeps the progress and timers of its conversations' behaviours.
 pub const BEHAVIOURS: u32 = 11;
+/// The nodes keep tenants' records in the record store. It changes no decision.
+pub const RECORD_STORE: u32 = 11;

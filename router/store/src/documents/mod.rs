@@ -2,9 +2,16 @@
 //!
 //! Each [`Document`] is JSON in an object of its own. Nodes of a cluster exchange the objects, and the later write wins. A removed
 //! document leaves an empty object, so that a node that was away does not bring it back.
+//!
+//! A server keeps only the kinds that span shards in this way. It moves its tenants' own documents into the record store, from which
+//! [`Documents`] then reads them.
+
+pub(crate) mod ordered;
+pub(crate) mod transaction;
 
 use crate::object_files::ObjectFiles;
 use crate::replicated::{BODY_BYTES_MAX, Name, Object, Shelf, Version};
+use ordered::Ordered;
 use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -25,6 +32,15 @@ pub trait Document: Serialize + DeserializeOwned + Send + 'static {
     const KIND: u8;
     /// How many a tenant may have.
     const COUNT_MAX: usize;
+    /// The same in the record store.
+    #[doc(hidden)]
+    const RECORDS_MAX: usize = Self::COUNT_MAX;
+
+    /// Its place in the record store's index of its kind.
+    #[doc(hidden)]
+    fn rank(&self) -> Option<u64> {
+        None
+    }
 }
 
 /// Why a document was not written.
@@ -47,6 +63,7 @@ pub struct Documents {
     objects: Arc<ObjectFiles>,
     now_ms: fn() -> u64,
     writing: Mutex<()>,
+    ordered: Ordered,
 }
 
 fn name<D: Document>(tenant: TenantId, hash: u128) -> Name {
@@ -77,7 +94,14 @@ fn hash(key: &str) -> u128 {
 impl Documents {
     /// Reads them from their directory. Blocking.
     pub fn open(path: &Path, now_ms: fn() -> u64) -> io::Result<Self> {
-        Ok(Self { objects: Arc::new(ObjectFiles::open(path)?), now_ms, writing: Mutex::new(()) })
+        let objects = Arc::new(ObjectFiles::open(path)?);
+        Ok(Self { ordered: Ordered::open(path, Arc::clone(&objects))?, objects, now_ms, writing: Mutex::new(()) })
+    }
+
+    /// The part that is, or will be, in the record store.
+    #[doc(hidden)]
+    pub fn ordered(&self) -> &Ordered {
+        &self.ordered
     }
 
     /// What a cluster replicates.
@@ -88,6 +112,8 @@ impl Documents {
     /// Calls `changed` with the tenant and [`Document::KIND`] of each document that is written or removed, here or on another node.
     /// It must not block or write.
     pub fn watch(&self, changed: impl Fn(TenantId, u8) + Send + Sync + 'static) {
+        let changed = Arc::new(changed);
+        self.ordered.watch(changed.clone());
         self.objects.watch(move |name| changed(name.tenant, kind_of(&name)));
     }
 
@@ -98,7 +124,18 @@ impl Documents {
 
     /// One document.
     pub fn get<D: Document>(&self, tenant: TenantId, key: &str) -> Option<D> {
-        serde_json::from_slice(&self.objects.read(&[name::<D>(tenant, hash(key))]).pop()?.body).ok()
+        let read = self.read(name::<D>(tenant, hash(key))).inspect_err(report).ok()??;
+        serde_json::from_slice(&read.0).ok()
+    }
+
+    /// A document's body, with its revision in the record store.
+    fn read(&self, name: Name) -> io::Result<Option<(Vec<u8>, u64)>> {
+        Ok(match self.ordered.records_of(kind_of(&name)) {
+            Some(records) => {
+                records.get(name.tenant, kind_of(&name), &ordered::key_of(&name))?.and_then(|row| Some((row.body?, row.revision)))
+            }
+            None => self.objects.read(&[name]).pop().map(|object| (object.body, 0)).filter(|(body, _)| !body.is_empty()),
+        })
     }
 
     /// All of a kind, in no useful order.
@@ -108,22 +145,30 @@ impl Documents {
 
     /// How many of a kind there are.
     pub fn count<D: Document>(&self, tenant: TenantId) -> usize {
+        if let Some(records) = self.ordered.records_of(D::KIND) {
+            return records.count(tenant, D::KIND) as usize;
+        }
         self.objects.count(name::<D>(tenant, 0)..=name::<D>(tenant, KEY_MASK))
     }
 
     /// The tenants that ever had one of a kind.
     pub fn tenants_with<D: Document>(&self) -> Vec<TenantId> {
-        let mut tenants = self.objects.tenants_with(|name| name.of >> KEY_BITS == u128::from(D::KIND));
-        tenants.dedup();
-        tenants
+        self.ordered.tenants_with(D::KIND)
     }
 
-    /// Whether one of a kind was ever written. It is cheaper than a look-up.
+    /// Whether one of a kind was ever written; in the record store, whether there is one. It is cheaper than a look-up.
     pub fn ever_had<D: Document>(&self, tenant: TenantId) -> bool {
+        if let Some(records) = self.ordered.records_of(D::KIND) {
+            return records.count(tenant, D::KIND) > 0;
+        }
         self.objects.has_any(name::<D>(tenant, 0)..=name::<D>(tenant, KEY_MASK))
     }
 
     fn bodies<D: Document>(&self, tenant: TenantId) -> Vec<Vec<u8>> {
+        if let Some(records) = self.ordered.records_of(D::KIND) {
+            let rows = records.by_key(tenant, D::KIND, &[], usize::MAX).inspect_err(report).unwrap_or_default();
+            return rows.into_iter().filter_map(|row| row.body).collect();
+        }
         let mut bodies = self.objects.bodies(name::<D>(tenant, 0)..=name::<D>(tenant, KEY_MASK));
         bodies.retain(|body| !body.is_empty());
         bodies
@@ -151,13 +196,21 @@ impl Documents {
         if is_new && !body.is_empty() && self.count::<D>(tenant) >= D::COUNT_MAX {
             return Err(DocumentError::TooMany(D::COUNT_MAX).into());
         }
+        Ok(self.replace(name, before, body).map_err(DocumentError::Disk)?)
+    }
+
+    fn replace(&self, name: Name, before: Option<Object>, body: Vec<u8>) -> io::Result<Object> {
         // Clocks differ between nodes, so a write is always later than what it replaces. The body's hash breaks a tie.
         let term = self.now_ms().max(before.map_or(0, |before| before.version.term + 1));
         let revision = u32::from_le_bytes(std::array::from_fn(|at| blake3::hash(&body).as_bytes()[at]));
         let object = Object { name, owner: 0, version: Version { generation: 1, is_grave: false, term, revision }, body };
-        self.objects.keep(std::slice::from_ref(&object)).map_err(DocumentError::Disk)?;
+        self.objects.keep(std::slice::from_ref(&object))?;
         Ok(object)
     }
+}
+
+fn report(error: &io::Error) {
+    tracing::error!(%error, "a record cannot be read");
 }
 
 #[cfg(test)]
