@@ -96,7 +96,9 @@ pub mod internal {
     pub use tidegate_api::internal::shards;
     pub use tidegate_api::internal::tool_and_form;
     pub use tidegate_api::internal::training;
-    pub use tidegate_api::internal::{Country, EraseRows, Erasure, Identity, erase_customer, erase_rows_with};
+    pub use tidegate_api::internal::{
+        Country, EraseRows, Erasure, Identity, Subject, erase_customer, erase_rows_with, repeat_removals,
+    };
     pub use tidegate_api::internal::{Lifecycle, carry_out_deletions, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
     pub use tidegate_api::internal::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};
     pub use tidegate_api::internal::{Mail, Mailbox, Mailer, attach_mailer, base_url, notify_absent_agents};
@@ -114,4 +116,10 @@ pub mod internal {
     pub use tidegate_store::internal::{delete_object, objects_to_delete, offload_blob};
     pub use tidegate_store::internal::{document_kind, document_name, documents_of_kinds};
     pub use tidegate_store::internal::{set_file_quota, set_tokens_max};
+
+    /// The record store.
+    pub mod records {
+        pub use tidegate_cluster::internal::{Mode, RecordError, RecordStore, keep_records};
+        pub use tidegate_store::internal::records::*;
+    }
 }

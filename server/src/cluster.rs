@@ -117,7 +117,8 @@ impl Wire for Carrier {
 
 impl Transport for Carrier {
     fn serve(&self, id: ServiceId, service: Arc<dyn Service>) {
-        let is_brief = matches!(id, ServiceId::Raft | ServiceId::Control | ServiceId::Cell | ServiceId::Blob | ServiceId::Shards);
+        let is_raft = matches!(id, ServiceId::Raft | ServiceId::RecordLog | ServiceId::Records);
+        let is_brief = is_raft || matches!(id, ServiceId::Control | ServiceId::Cell | ServiceId::Blob | ServiceId::Shards);
         let service: Arc<dyn Service> = if is_brief { service } else { Arc::new(OnRuntime(self.clients.clone(), service)) };
         self.services.write().insert(id as u8, Arc::downgrade(&service));
         self.wire.serve(id, Arc::new(Guarded(Arc::clone(&self.outsiders), service)));

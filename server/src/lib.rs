@@ -70,6 +70,7 @@ mod moves;
 mod names;
 mod other_shards;
 mod planner;
+mod records;
 mod remote_ports;
 mod resources;
 #[doc(hidden)]
@@ -88,6 +89,8 @@ pub use tidegate_channels::provider::Account;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::backup::removals::{LaterRemovals, removals_in};
+    pub use crate::backup::restore::restore_with_removals;
     pub use crate::bucket::BackupBucket;
     pub use crate::config::ai::embedder;
     pub use crate::config::encoding::read_utf8;

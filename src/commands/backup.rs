@@ -11,8 +11,8 @@ use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use tidegate_server::backup::{Holds, Manifest, Part, Place, check_keys, check_replaceable, copy, free, is_empty, needed, restore};
-use tidegate_server::internal::BackupBucket;
+use tidegate_server::backup::{Holds, Manifest, Part, Place, check_keys, check_replaceable, copy, free, is_empty, needed};
+use tidegate_server::internal::{BackupBucket, LaterRemovals, removals_in, restore_with_removals};
 use tidegate_server::system::wall_ms;
 use tidegate_sim::calibrate::DayNumber;
 
@@ -49,6 +49,9 @@ pub struct Restore {
     /// Restore without encryption keys; messages will be unreadable.
     #[arg(long, conflicts_with = "keys")]
     pub without_keys: bool,
+    /// A later backup or data directory, whose erasures, opt-outs and removed users also apply to the restored node. Repeatable.
+    #[arg(long, value_name = "DIR")]
+    pub removals_from: Vec<PathBuf>,
     /// Print a summary as JSON.
     #[arg(long)]
     pub json: bool,
@@ -144,6 +147,11 @@ pub fn put_back(args: &Restore, lang: Lang) -> Result<(), Failure> {
         }
         parts.push(part);
     }
+    let mut later = Vec::from_iter(args.keys.as_deref().and_then(removals_in));
+    for copy in &args.removals_from {
+        let problem = lang.say("is no backup or data directory of release 0.4 or later", "不是 0.4 或更高版本的备份或数据目录");
+        later.push(removals_in(copy).ok_or_else(|| Failure::Input(anyhow!("{} {problem}", copy.display())))?);
+    }
     let bytes = parts.iter().map(Part::room).sum::<u64>();
     let above = dir.ancestors().skip(1).find(|above| above.is_dir()).unwrap_or(Path::new("."));
     let free = free(if dir.is_dir() { dir.as_path() } else { above })?;
@@ -155,16 +163,26 @@ pub fn put_back(args: &Restore, lang: Lang) -> Result<(), Failure> {
         )));
     }
     let bar = bar(parts.iter().map(|part| 2 * part.manifest.bytes()).sum(), lang.say("checking and copying", "校验并复制"));
-    let restored = restore(&parts, dir, tidegate_server::cluster::entropy()?, &bar);
+    let restored = restore_with_removals(&parts, &later, dir, tidegate_server::cluster::entropy()?, &bar);
     bar.finish_and_clear();
-    restored?;
+    let LaterRemovals { removals, opt_outs } = restored?;
     let manifest = &parts[0].manifest;
     if args.json {
-        return print_json(&told(dir, manifest));
+        let mut summary = told(dir, manifest);
+        summary["later_removals"] = json!(removals);
+        summary["later_opt_outs"] = json!(opt_outs);
+        return print_json(&summary);
     }
     let mut out = std::io::stdout();
     heard(writeln!(out, "{}{}", lang.say("restored: ", "已恢复："), line(dir, manifest, lang)))?;
-    if parts.len() == 1 && parts[0].with_keys {
+    if !later.is_empty() {
+        heard(match lang {
+            Lang::En => {
+                writeln!(out, "later opt-outs kept: {opt_outs}; erasures and removals to repeat at the first start: {removals}")
+            }
+            Lang::Zh => writeln!(out, "备份之后的变更：已保留 {opt_outs} 条退订，首次启动时将重新执行 {removals} 次抹除和移除"),
+        })?;
+    } else if parts.len() == 1 && parts[0].with_keys {
         let since = moment(manifest.began_ms);
         heard(match lang {
             Lang::En => writeln!(out, "customers erased after {since} were restored: erase them again"),

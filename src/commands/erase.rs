@@ -10,6 +10,7 @@ use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use clap::Args;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -17,6 +18,7 @@ use tidegate_journal::RealDisk;
 use tidegate_model::TenantId;
 use tidegate_model::ids::{ConversationId, CustomerId};
 use tidegate_router::http::customer_of;
+use tidegate_router::internal::{Identity, Subject};
 use tidegate_router::keys::Whom;
 use tidegate_server::data_dir::log::log_directory;
 use tidegate_server::internal::StoppedNode;
@@ -42,6 +44,11 @@ struct Erasure {
     wrote_in: Vec<String>,
     /// Only a running node can search for those.
     wrote_in_complete: bool,
+    /// Left as they are, because they may be somebody else's too.
+    uncertain: Vec<String>,
+    /// The counts by kind.
+    removed: Value,
+    remaining: Value,
 }
 
 impl Erasure {
@@ -50,15 +57,24 @@ impl Erasure {
         let ids =
             |field: &str| answer[field].as_array().into_iter().flatten().filter_map(|id| Some(id.as_str()?.to_owned())).collect();
         let wrote_in_complete = answer["wrote_in_complete"] == true;
-        Self { tenant, conversations: ids("conversations"), linked: ids("linked"), wrote_in: ids("wrote_in"), wrote_in_complete }
+        Self {
+            tenant,
+            conversations: ids("conversations"),
+            linked: ids("linked"),
+            wrote_in: ids("wrote_in"),
+            wrote_in_complete,
+            uncertain: ids("uncertain"),
+            removed: answer["removed"].clone(),
+            remaining: answer["remaining"].clone(),
+        }
     }
 }
 
 /// `tidegate erase`.
 #[derive(Debug, Args)]
 pub struct Erase {
-    /// Whom to erase: a customer id from the API (16 hexadecimal digits), a conversation id (32), or name:ID with your own customer
-    /// id.
+    /// Whom to erase: a customer id from the API (16 hexadecimal digits), a conversation id (32), a number with +, an e-mail address,
+    /// or name:ID with your own customer id.
     #[arg(value_parser = erased)]
     pub customer: Erased,
     /// Data directory of a stopped standalone node.
@@ -85,11 +101,17 @@ fn erased(text: &str) -> Result<Erased, String> {
     if let Some(name) = text.strip_prefix("name:").filter(|name| !name.is_empty()) {
         return Ok(Erased::Named(name.to_owned()));
     }
+    if Identity::parse(text).is_some() {
+        return Ok(Erased::Named(text.to_owned()));
+    }
     let number = u128::from_str_radix(text, 16).ok().filter(|id| *id != 0 && !text.starts_with('+'));
     match (number, text.len()) {
         (Some(id), 16) => Ok(Erased::Customer(CustomerId(id as u64))),
         (Some(id), 32) => Ok(Erased::Conversation(ConversationId(id))),
-        _ => Err("write 16 or 32 hexadecimal digits, or name:ID with your own customer id".into()),
+        _ => {
+            Err("write 16 or 32 hexadecimal digits, a number with +, an e-mail address, or name:ID with your own customer id"
+                .into())
+        }
     }
 }
 
@@ -103,7 +125,8 @@ pub fn run(args: &Erase, lang: Lang) -> Result<(), Failure> {
     };
     if args.json {
         return print_json(&json!({ "tenant": erased.tenant.0, "conversations": erased.conversations, "linked": erased.linked,
-            "wrote_in": erased.wrote_in, "wrote_in_complete": erased.wrote_in_complete }));
+            "wrote_in": erased.wrote_in, "wrote_in_complete": erased.wrote_in_complete, "uncertain": erased.uncertain,
+            "removed": erased.removed, "remaining": erased.remaining }));
     }
     let (count, left) = (erased.conversations.len(), erased.linked.len());
     let mut out = std::io::stdout();
@@ -120,6 +143,16 @@ pub fn run(args: &Erase, lang: Lang) -> Result<(), Failure> {
             Lang::Zh => writeln!(out, "保留：其他客户或访客的 {count} 个会话中含有该客户的邮件："),
         })?;
         erased.wrote_in.iter().try_for_each(|id| heard(writeln!(out, "  {id}")))?;
+    }
+    if let count @ 1.. = erased.uncertain.len() {
+        heard(match lang {
+            Lang::En => writeln!(
+                out,
+                "not erased: {count} conversation(s) that may be somebody else's too; check them, and erase each by its id:"
+            ),
+            Lang::Zh => writeln!(out, "保留：{count} 个可能也属于他人的会话；请核实后按 id 逐个抹除："),
+        })?;
+        erased.uncertain.iter().try_for_each(|id| heard(writeln!(out, "  {id}")))?;
     }
     if !erased.wrote_in_complete {
         heard(match lang {
@@ -162,6 +195,10 @@ fn on_running(args: &Erase, at: &str) -> Result<Erasure, Failure> {
     let whom = match &args.customer {
         Erased::Customer(customer) => format!("customers/{:016x}", customer.0),
         Erased::Conversation(conversation) => format!("conversations/{:032x}", conversation.0),
+        // Only the node can read an address in all its spellings. Any other id stays out of the path, and so of proxies' logs.
+        Erased::Named(name) if Identity::parse(name).is_some() || name.starts_with("wechat:") => {
+            format!("customers/{}", utf8_percent_encode(name, NON_ALPHANUMERIC))
+        }
         Erased::Named(name) => format!("customers/{:016x}", customer_of(tenant, name).0),
     };
     let body = json!({ "linked": args.linked }).to_string().into_bytes();
@@ -192,9 +229,9 @@ fn on_stopped(args: &Erase, dir: &Path) -> Result<Erasure, Failure> {
     })?;
     let tenant = tenant_of(args, &keys.tenants())?;
     let whom = match &args.customer {
-        Erased::Customer(customer) => Whom::Customer(*customer),
-        Erased::Conversation(conversation) => Whom::Conversation(*conversation),
-        Erased::Named(name) => Whom::Customer(customer_of(tenant, name)),
+        Erased::Customer(customer) => Subject::Id(Whom::Customer(*customer)),
+        Erased::Conversation(conversation) => Subject::Id(Whom::Conversation(*conversation)),
+        Erased::Named(name) => Subject::Named(name.clone()),
     };
     super::runtime()?.block_on(async {
         let node = StoppedNode::open(dir, disk, keys).await?;

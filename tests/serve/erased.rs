@@ -37,6 +37,19 @@ pub(crate) fn written(bytes: &[u8]) -> Vec<&[u8]> {
     parts
 }
 
+/// An erasure's answer without its counts, which must agree with its lists. Nothing may be uncertain.
+#[track_caller]
+pub(crate) fn lists_of(mut answer: Value) -> Value {
+    let fields = answer.as_object_mut().expect("an answer");
+    fields.remove("kept_without_text");
+    let [removed, remaining, uncertain] = ["removed", "remaining", "uncertain"].map(|name| fields.remove(name).expect(name));
+    let count = |name: &str| answer[name].as_array().map(|list| list.len() as u64);
+    assert_eq!(removed["conversations"].as_u64(), count("conversations"));
+    assert_eq!(remaining["wrote_in"].as_u64().or(Some(0)), count("wrote_in"));
+    assert_eq!(uncertain, json!([]));
+    answer
+}
+
 /// Looks for what was said in every byte of every file of a node.
 #[track_caller]
 pub fn assert_nothing_plain(dir: &Path) {
@@ -95,7 +108,7 @@ async fn nothing_that_was_said_is_in_any_file_and_who_is_erased_is_gone() {
     // Erased: the answer comes once it is done.
     let erased = post(&node, &format!("conversations/{his}/erase"), &json!({}));
     let expected = json!({ "conversations": [his], "linked": [], "wrote_in": [], "wrote_in_complete": true });
-    assert_eq!((erased.status, erased.json()), (200, expected), "{}", erased.text);
+    assert_eq!((erased.status, lists_of(erased.json())), (200, expected), "{}", erased.text);
     post(&node, &format!("conversations/{his}/erase"), &json!({})).problem(404, "unknown-customer");
     let said = messages(&node, &his);
     assert_eq!(said.len(), 4, "the items stay");
@@ -148,7 +161,10 @@ fn a_stopped_node_erases_by_the_command_line_whoever_the_platform_names() {
     erase("name:zhang").ends(3, &["there is no key"]);
     erase("wang").ends(2, &["name:"]);
     let told: Value = serde_json::from_str(&erase("name:wang").ends(0, &[]).out).expect("JSON");
-    assert_eq!(told, json!({ "tenant": 1, "conversations": [wang], "linked": [], "wrote_in": [], "wrote_in_complete": false }));
+    assert_eq!(
+        lists_of(told),
+        json!({ "tenant": 1, "conversations": [wang], "linked": [], "wrote_in": [], "wrote_in_complete": false })
+    );
     erase("name:wang").ends(3, &["there is no key"]);
     tidegate([OsStr::new("audit"), "verify".as_ref(), dir.path().as_ref()]).ends(0, &[]);
     let node = Serve::on(dir.path()).start();

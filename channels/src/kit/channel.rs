@@ -14,6 +14,7 @@ use super::receipts::{self, Receipts};
 use super::request::Request;
 use super::send::{ApiRequest, Judged, Outcome, Outgoing};
 use super::template::Condition;
+use crate::campaign_message::content::MessageKind;
 use crate::provider::event::{conversation, id_in};
 use crate::provider::health::Operation;
 use crate::provider::http::{Answered, Caller, NoAnswer, made};
@@ -137,6 +138,9 @@ impl Inner {
     fn event(&self, entry: Entry, now_s: u64) -> Option<provider::Event> {
         let account = self.account.account;
         let Event { id: mut provider_id, customer, conversation: thread, name, at_s, mut said, kept } = entry.event;
+        // A group's thread is nobody's.
+        let number = self.number_of(&customer).filter(|_| thread == customer && !matches!(said, Said::Undelivered { .. }));
+        let sender = number.map_or(CustomerId::NONE, |number| crate::ids::customer(self.account.tenant, &format!("tel:{number}")));
         let mut thread = conversation(account, &thread);
         if said.is_there() {
             // A provider's clock that runs ahead must not lengthen anything.
@@ -167,7 +171,18 @@ impl Inner {
             Said::Text(_) | Said::Leave => {}
         }
         let event = id_in(thread, &provider_id);
-        Some(provider::Event { conversation: thread, event, customer: CustomerId::NONE, at_s: 0, name, said })
+        Some(provider::Event { conversation: thread, event, customer: sender, at_s: 0, name, said })
+    }
+
+    /// The number in E.164 that a sender's address is, if it is one. Only WhatsApp leaves out the plus.
+    fn number_of(&self, address: &str) -> Option<String> {
+        let is_bare =
+            self.sending().and_then(|sending| sending.campaign.as_ref()).is_some_and(|rules| rules.kind == MessageKind::WhatsApp);
+        let address = address.strip_prefix("whatsapp:").unwrap_or(address);
+        let digits = address.strip_prefix('+').or(is_bare.then_some(address))?;
+        let is_number =
+            (7..=15).contains(&digits.len()) && !digits.starts_with('0') && digits.bytes().all(|byte| byte.is_ascii_digit());
+        is_number.then(|| format!("+{digits}"))
     }
 
     async fn ask(&self, call: ApiRequest) -> Result<Answered, NoAnswer> {

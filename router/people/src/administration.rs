@@ -8,13 +8,13 @@ use arc_swap::ArcSwap;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
-use tidegate_model::port::{DeskTokens, PortError};
+use tidegate_feature::internal::RecordStore;
+use tidegate_model::port::DeskTokens;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_node::node::{Cells, NodeHandle};
 use tidegate_store::audit::Audit;
 use tidegate_store::auth::Tokens;
 use tidegate_store::documents::{Document, Documents};
-use tidegate_store::replicated::Object;
 
 /// Administers a node's users, agents, tenants and queues.
 ///
@@ -32,6 +32,7 @@ pub struct Administration {
 /// The documents, and what signs in the users among them.
 pub(crate) struct Store {
     pub(crate) documents: Arc<Documents>,
+    pub(crate) records: RecordStore,
     rules: Mutex<SignInRules>,
     /// Behind the secrets of authenticator apps, a cluster's first invitation, and the customer directory's hashes.
     pub(crate) key: [u8; 32],
@@ -96,8 +97,6 @@ impl Default for SignInRules {
     }
 }
 
-type WriteDocument = Box<dyn FnOnce(&Documents) -> Result<Object, Error> + Send>;
-
 impl Administration {
     /// Without documents and tokens so far.
     pub fn new(cells: Cells) -> Self {
@@ -118,7 +117,15 @@ impl Administration {
             cluster.keep_documents(documents.shelf());
         }
         let rules = Mutex::new(rules);
-        self.store.get_or_init(|| Store { documents, rules, key, hasher: Hasher::default(), first_invitation: Mutex::default() });
+        let records = RecordStore::new(Arc::clone(&documents), self.cells.first().cluster());
+        self.store.get_or_init(|| Store {
+            documents,
+            records,
+            rules,
+            key,
+            hasher: Hasher::default(),
+            first_invitation: Mutex::default(),
+        });
     }
 
     /// Makes sessions with these tokens. Only the first call counts.
@@ -147,36 +154,17 @@ impl Administration {
         lock.lock_owned().await
     }
 
-    /// Changes a document here, and on a majority of a cluster's nodes.
+    /// Changes a document here, and on a majority of a cluster's nodes. `change` runs again if another node's came first.
     pub async fn write_document<D: Document>(
         &self,
         tenant: TenantId,
         key: &str,
-        change: impl FnOnce(Option<D>) -> Result<Option<D>, Error> + Send + 'static,
+        change: impl FnOnce(Option<D>) -> Result<Option<D>, Error> + Clone + Send + 'static,
     ) -> Result<(), Error> {
         self.check_keeps_documents_of(tenant)?;
-        let key = key.to_owned();
-        self.write_with(Box::new(move |documents| documents.update(tenant, &key, change))).await?;
+        self.store()?.records.update(tenant, key, change).await?;
         // A slow write may have missed the last copy of a move.
         self.check_keeps_documents_of(tenant)
-    }
-
-    /// The part of [`Self::write_document`] that is compiled once for all changes.
-    async fn write_with(&self, write: WriteDocument) -> Result<(), Error> {
-        let (documents, cluster) = (Arc::clone(&self.store()?.documents), self.cells.first().cluster());
-        if let Some(cluster) = cluster
-            && !cluster.can_share_documents().await
-        {
-            return Err(PortError::AskAgain { leader: None }.into());
-        }
-        let written = tokio::task::spawn_blocking(move || write(&documents));
-        let object = written.await.map_err(|_| Error::Internal("the change panicked"))??;
-        match cluster {
-            Some(cluster) if !cluster.share_document(object).await => {
-                Err(Error::NotReplicated("the change is on this node, and will be on the others once they respond"))
-            }
-            _ => Ok(()),
-        }
     }
 
     pub(crate) fn node(&self, tenant: TenantId) -> &NodeHandle {

@@ -16,7 +16,7 @@ use tidegate_model::{SeatId, TenantId};
 use tidegate_store::auth::Role;
 use tidegate_store::documents::Document;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 struct AgentAttributes {
     removals: u32,
     attributes: Map<String, Value>,

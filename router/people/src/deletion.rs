@@ -194,6 +194,9 @@ impl Administration {
             from_server(&tenants, &policies)
         };
         tokio::task::spawn_blocking(remove).await??;
+        for deletion in deletions {
+            self.store()?.records.clear(TenantId(deletion.tenant), &[]).await.map_err(Error::from)?;
+        }
         for deletion in new {
             self.write_document(NODE, &receipt_key(TenantId(deletion.tenant), me), |_| Ok(Some(Receipt {}))).await?;
         }

@@ -3,6 +3,7 @@
 use crate::shards::DirectoryError;
 use serde_json::Value;
 use tidegate_core::policy::FileFaults;
+use tidegate_feature::internal::RecordError;
 use tidegate_model::Millis;
 use tidegate_model::internal::ShardId;
 use tidegate_model::output::Outcome;
@@ -14,6 +15,9 @@ use tidegate_store::keys::EraseError;
 /// Why an operation failed. The API matches every variant, so a new one does not compile until it has a response.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
+    /// Other changes of the same records kept coming first.
+    #[error("other changes came first, and nothing has changed; try again")]
+    Overtaken,
     /// The node has no store for users and other documents.
     #[error("this node serves no desk and no console")]
     NoDocuments,
@@ -213,14 +217,25 @@ impl From<PortError> for Error {
     }
 }
 
+impl From<RecordError> for Error {
+    fn from(error: RecordError) -> Self {
+        match error {
+            RecordError::Conflict => Self::Overtaken,
+            RecordError::Unavailable => PortError::AskAgain { leader: None }.into(),
+            RecordError::InDoubt => Self::NotReplicated("the change was not confirmed; it may take effect once more nodes respond"),
+            RecordError::Document(error) => error.into(),
+        }
+    }
+}
+
 impl From<DocumentError> for Error {
     fn from(error: DocumentError) -> Self {
         match error {
             DocumentError::TooMany(_) => Self::LimitReached(error.to_string()),
             DocumentError::TooLarge => Self::TooLarge(error.to_string()),
             error => {
-                tracing::error!(%error, "a document cannot be written");
-                Self::Internal("the change cannot be written, and nothing has changed; see the node's log")
+                tracing::error!(%error, "a document cannot be read or written");
+                Self::Internal("a record cannot be read or written, and nothing has changed; see the node's log")
             }
         }
     }

@@ -51,7 +51,7 @@ impl Lifecycle {
     }
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Suspension {
     since_ms: u64,
 }

@@ -79,7 +79,7 @@ impl Administration {
         &self,
         login: &str,
         tenant: Option<u32>,
-        change: impl FnOnce(Option<User>) -> Result<Option<User>, Error> + Send + 'static,
+        change: impl FnOnce(Option<User>) -> Result<Option<User>, Error> + Clone + Send + 'static,
     ) -> Result<(), Error> {
         if let Some(home) = self.other_home_of(tenant).filter(|(_, tenant)| self.deletion(*tenant).is_none()) {
             let before = self.membership(login, tenant);

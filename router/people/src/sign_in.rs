@@ -251,7 +251,9 @@ impl<'a> Attempt<'a> {
     /// Stores `after`, unless the membership has changed since it was `before`.
     async fn replace(&self, before: &User, after: &User, changed: Error) -> Result<(), Error> {
         let (expected, new) = (Some(before.clone()), Some(after.clone()));
-        self.people.write_user(&before.login, before.tenant, move |now| if now == expected { Ok(new) } else { Err(changed) }).await
+        let replace = move |now| if now == expected { Ok(new) } else { Err(Error::Overtaken) };
+        let written = self.people.write_user(&before.login, before.tenant, replace).await;
+        written.map_err(|error| if let Error::Overtaken = error { changed } else { error })
     }
 
     /// Hashes a password that `user` has chosen, for themselves and for `replaced`.

@@ -311,7 +311,9 @@ impl Administration {
         self.write_user(&user.login, user.tenant, |now| Ok(now.map(|now| User { password: None, invitation: None, ..now })))
             .await?;
         self.end_sessions(user).await?;
-        self.erase_user(&user.login, user.tenant).await
+        self.erase_user(&user.login, user.tenant).await?;
+        self.note_removed_user(&user.login, user.tenant).await;
+        Ok(())
     }
 
     /// The user whose session a grant is.

@@ -1,13 +1,22 @@
 //! A tenant's do-not-call [`List`]. It holds keyed hashes and no address, so that an entry can outlive its customer's erasure.
+//!
+//! Each entry is a row of the record store, and is read when it is asked for. Until a cluster has that, the list is in memory.
 
 use super::error::{Error, Result, text};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use tidegate_feature::internal::{inflate, kinds};
+use tidegate_model::TenantId;
+use tidegate_router::documents::Documents;
+use tidegate_router::internal::records::Row;
 use utoipa::ToSchema;
 
 /// Customers' own opt-outs are taken beyond it.
-pub(crate) const ENTRIES_MAX: usize = 1_000_000;
+pub(crate) const ENTRIES_MAX: usize = 10_000_000;
+/// The most in memory: in one import, and in a whole list before the record store.
+pub(crate) const HELD_MAX: usize = 1_000_000;
+const KIND: u8 = kinds::DO_NOT_CALL.number;
 /// It is part of the stored form.
 const BUCKETS: u64 = 128;
 /// A bucket forgets its oldest opt-in beyond this.
@@ -25,8 +34,55 @@ pub(crate) enum Source {
     Word,
 }
 
-/// One stored record: the source and time of each hash.
-pub(crate) type Bucket = BTreeMap<u64, (Source, u64)>;
+/// A source, and the time at which the address was added.
+type Entry = (Source, u64);
+
+/// One stored record before the record store: the entry of each hash.
+pub(crate) type Bucket = BTreeMap<u64, Entry>;
+
+/// A tenant's entries in the record store.
+#[derive(Clone)]
+pub(crate) struct StoredEntries {
+    documents: Arc<Documents>,
+    tenant: TenantId,
+    /// What the change under way has added and removed, and by how many entries the list has grown in it.
+    changes: BTreeMap<u64, Option<Entry>>,
+    growth: isize,
+}
+
+impl StoredEntries {
+    pub(crate) fn new(documents: Arc<Documents>, tenant: TenantId) -> Self {
+        Self { documents, tenant, changes: BTreeMap::new(), growth: 0 }
+    }
+
+    fn get(&self, hash: u64) -> Result<Option<Entry>> {
+        if let Some(changed) = self.changes.get(&hash) {
+            return Ok(*changed);
+        }
+        let records = self.documents.ordered().records().ok_or_else(|| Error::internal("the record store is missing"))?;
+        let row = records.get(self.tenant, KIND, &hash.to_be_bytes()).map_err(Error::internal)?;
+        row.and_then(|row| row.body).map(|body| serde_json::from_slice(&body).map_err(Error::internal)).transpose()
+    }
+
+    fn len(&self) -> usize {
+        let stored = self.documents.ordered().records().map_or(0, |records| records.count(self.tenant, KIND));
+        (stored as usize).saturating_add_signed(self.growth)
+    }
+}
+
+fn row_of(hash: u64, entry: Option<Entry>) -> serde_json::Result<Row> {
+    Ok(Row::new(KIND, hash.to_be_bytes(), entry.as_ref().map(serde_json::to_vec).transpose()?))
+}
+
+/// Turns the buckets among a tenant's imported records of campaigns into a row for each entry. One that is damaged stays.
+pub fn split_do_not_call(rows: Vec<Row>) -> Vec<Row> {
+    let entries = |row: &Row| {
+        let bucket: Bucket =
+            serde_json::from_slice(&inflate(row.body.as_ref().filter(|_| row.key.starts_with(b"list/"))?).ok()?).ok()?;
+        bucket.into_iter().map(|(hash, entry)| row_of(hash, Some(entry)).ok()).collect::<Option<Vec<Row>>>()
+    };
+    rows.into_iter().flat_map(|row| entries(&row).unwrap_or_else(|| vec![row])).collect()
+}
 
 #[derive(Clone, Default)]
 pub(crate) struct List {
@@ -35,19 +91,22 @@ pub(crate) struct List {
     pub(crate) buckets: BTreeMap<u32, Arc<Bucket>>,
     /// The hashes of the opt-ins that have been seen, oldest first.
     pub(crate) opt_ins: BTreeMap<u32, Arc<Vec<u64>>>,
+    /// In place of the buckets.
+    pub(crate) stored: Option<StoredEntries>,
+    /// Of the buckets.
     len: usize,
 }
 
-pub(crate) fn full() -> Error {
+pub(crate) fn full(most: usize) -> Error {
     Error::limit(text(
-        format!("The do-not-call list can hold {ENTRIES_MAX} addresses. Nothing was added."),
-        format!("免打扰名单最多 {ENTRIES_MAX} 条，本次未添加任何内容。"),
+        format!("The do-not-call list can hold {most} addresses. Nothing was added."),
+        format!("免打扰名单最多 {most} 条，本次未添加任何内容。"),
     ))
 }
 
 impl List {
     pub(crate) fn new(key: [u8; 32], buckets: BTreeMap<u32, Arc<Bucket>>) -> Self {
-        Self { key, len: buckets.values().map(|bucket| bucket.len()).sum(), buckets, opt_ins: BTreeMap::new() }
+        Self { key, len: buckets.values().map(|bucket| bucket.len()).sum(), buckets, opt_ins: BTreeMap::new(), stored: None }
     }
 
     fn place(&self, address: &str) -> (u32, u64) {
@@ -59,24 +118,60 @@ impl List {
     }
 
     pub(crate) fn len(&self) -> usize {
-        self.len
+        self.stored.as_ref().map_or(self.len, StoredEntries::len)
     }
 
-    pub(crate) fn get(&self, address: &str) -> Option<(Source, u64)> {
+    pub(crate) fn limit(&self) -> usize {
+        if self.stored.is_some() { ENTRIES_MAX } else { HELD_MAX }
+    }
+
+    pub(crate) fn entry(&self, address: &str) -> Result<Option<Entry>> {
         let (bucket, hash) = self.place(address);
-        self.buckets.get(&bucket)?.get(&hash).copied()
+        match &self.stored {
+            Some(stored) => stored.get(hash),
+            None => Ok(self.buckets.get(&bucket).and_then(|bucket| bucket.get(&hash)).copied()),
+        }
+    }
+
+    /// The same for whoever decides on a call. An address that cannot be looked up counts as listed.
+    pub(crate) fn get(&self, address: &str) -> Option<Entry> {
+        self.entry(address)
+            .inspect_err(|error| tracing::error!("the do-not-call list cannot be read: {error}"))
+            .unwrap_or(Some((Source::Api, 0)))
+    }
+
+    /// `growth` is what it does to the length.
+    fn set(&mut self, address: &str, entry: Option<Entry>, growth: isize) {
+        let (bucket, hash) = self.place(address);
+        if let Some(stored) = &mut self.stored {
+            stored.changes.insert(hash, entry);
+            stored.growth += growth;
+            return;
+        }
+        let bucket = Arc::make_mut(self.buckets.entry(bucket).or_default());
+        match entry {
+            Some(entry) => bucket.insert(hash, entry),
+            None => bucket.remove(&hash),
+        };
+        self.len = self.len.saturating_add_signed(growth);
+    }
+
+    /// The rows that the change under way must write, in the order of their keys.
+    pub(crate) fn take_changes(&mut self) -> Result<Vec<Row>> {
+        let Some(stored) = &mut self.stored else { return Ok(Vec::new()) };
+        stored.growth = 0;
+        std::mem::take(&mut stored.changes).into_iter().map(|(hash, entry)| row_of(hash, entry).map_err(Error::internal)).collect()
     }
 
     /// Returns whether the address is new.
     pub(crate) fn add(&mut self, address: &str, source: Source, now_ms: u64) -> Result<bool> {
-        let (before, (bucket, hash)) = (self.get(address), self.place(address));
-        if before.is_none() && self.len >= ENTRIES_MAX && matches!(source, Source::Api | Source::Import) {
-            return Err(full());
+        let before = self.entry(address)?;
+        if before.is_none() && self.len() >= self.limit() && matches!(source, Source::Api | Source::Import) {
+            return Err(full(self.limit()));
         }
         if before.is_none_or(|(before, _)| before == Source::Word && source != before) {
-            Arc::make_mut(self.buckets.entry(bucket).or_default()).insert(hash, (source, before.map_or(now_ms, |(_, at)| at)));
+            self.set(address, Some((source, before.map_or(now_ms, |(_, at)| at))), before.is_none().into());
         }
-        self.len += usize::from(before.is_none());
         Ok(before.is_none())
     }
 
@@ -98,10 +193,8 @@ impl List {
     }
 
     pub(crate) fn remove(&mut self, address: &str) {
-        let (bucket, hash) = self.place(address);
-        if let Some(bucket) = self.buckets.get_mut(&bucket).filter(|bucket| bucket.contains_key(&hash)) {
-            Arc::make_mut(bucket).remove(&hash);
-            self.len -= 1;
+        if self.get(address).is_some() {
+            self.set(address, None, -1);
         }
     }
 }

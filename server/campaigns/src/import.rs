@@ -1,7 +1,7 @@
 //! Adds a list, as JSON or as a file, to a campaign or to the do-not-call list, and reports on it in an [`Import`].
 
 use super::data::{BYTES_MAX, Data, ROWS_MAX, too_many_rows};
-use super::do_not_call::{ENTRIES_MAX, Source};
+use super::do_not_call::{HELD_MAX, Source};
 use super::error::{Error, ErrorKind, Language, Result, Text, text};
 use super::operation::Request;
 use super::row::{NewRow, Row};
@@ -57,9 +57,8 @@ impl Import {
         let mut each = |line, row: Result<NewRow, Text>| {
             // A compressed file can hold any number.
             lines += 1;
-            if lines > ENTRIES_MAX {
-                let message = text(format!("A file can have {ENTRIES_MAX} lines."), format!("每个文件最多 {ENTRIES_MAX} 行。"));
-                return Err(Error::new(ErrorKind::TooLarge, message));
+            if lines > HELD_MAX {
+                return Err(too_long());
             }
             row.map_or_else(|fault| Ok(vec![fault]), &mut take)?
                 .iter()
@@ -96,6 +95,14 @@ impl Import {
         }
         store.change(request.tenant, move |data| change(&mut self, data).map(|()| self)).await
     }
+}
+
+fn too_long() -> Error {
+    let message = text(
+        format!("A file can have {HELD_MAX} lines or addresses."),
+        format!("每个文件最多 {HELD_MAX} 行或 {HELD_MAX} 个地址。"),
+    );
+    Error::new(ErrorKind::TooLarge, message)
 }
 
 fn reading(request: &Request) -> Result<Reading> {
@@ -148,7 +155,7 @@ pub(super) async fn into_do_not_call(store: &Arc<Store>, request: Request, count
         let import = Import::read(&asked, &reading, sent, |row| {
             let taken = row.addresses.iter().map(|written| reading.normalise(written).map(|address| addresses.push(address)));
             let faults = taken.filter_map(Result::err).collect();
-            if addresses.len() > ENTRIES_MAX { Err(super::do_not_call::full()) } else { Ok(faults) }
+            if addresses.len() > HELD_MAX { Err(too_long()) } else { Ok(faults) }
         })?;
         Ok((import, addresses))
     };

@@ -48,5 +48,7 @@ mod zones;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::campaigns::Campaigns;
+    pub use crate::do_not_call::split_do_not_call;
     pub use crate::forecast::{LookAhead, Simulation};
+    pub use crate::records::HEAD_RECORD;
 }

@@ -3,7 +3,7 @@
 use super::accounts::Accounts;
 use super::address::{Channel, check_country, normalise};
 use super::data::{Campaign, unreadable};
-use super::do_not_call::{ENTRIES_MAX, Source};
+use super::do_not_call::Source;
 use super::error::{Error, Result, text};
 use super::export::export;
 use super::import::{Import, Sent, into_campaign, into_do_not_call};
@@ -212,7 +212,8 @@ impl Lists {
 }
 
 async fn count(lists: Arc<Lists>, request: Request, _: NoBody) -> Result<DoNotCallSize> {
-    Ok(DoNotCallSize { count: lists.store.read(request.tenant).await?.do_not_call.len(), limit: ENTRIES_MAX })
+    let list = &lists.store.read(request.tenant).await?.do_not_call;
+    Ok(DoNotCallSize { count: list.len(), limit: list.limit() })
 }
 
 async fn add(lists: Arc<Lists>, request: Request, body: DoNotCallAddresses) -> Result<Import> {
@@ -228,7 +229,7 @@ async fn import(lists: Arc<Lists>, request: Request, Upload(file): Upload) -> Re
 
 async fn check(lists: Arc<Lists>, request: Request, body: DoNotCallAddress) -> Result<DoNotCallEntry> {
     let address = lists.address(&request, body)?;
-    let (source, added_at) = lists.store.read(request.tenant).await?.do_not_call.get(&address).unzip();
+    let (source, added_at) = lists.store.read(request.tenant).await?.do_not_call.entry(&address)?.unzip();
     Ok(DoNotCallEntry { address, listed: source.is_some(), source, added_at_ms: added_at, added_at })
 }
 

@@ -2,14 +2,14 @@
 //!
 //! ```text
 //! head/0            the last campaign's id, and the wrapped key of the do-not-call list
-//! list/BUCKET       hashes on that list
+//! list/BUCKET       hashes on that list, before the record store, which has a kind for them
 //! campaign/ID       settings, state and counts
 //! key/ID            the campaign's wrapped key
 //! rows/ID.PAGE      rows, compressed and then encrypted
 //! ```
 
 use super::data::{Campaign, Data, Page, State, changed};
-use super::do_not_call::List;
+use super::do_not_call::{List, StoredEntries};
 use super::error::{Error, Result};
 use super::keys::{Key, Wrapped, Wrapper, decrypt, encrypt, new_key};
 use serde::de::DeserializeOwned;
@@ -18,7 +18,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use tidegate_feature::internal::{deflate, inflate};
 use tidegate_handler::internal::{Action, Change, Store};
+use tidegate_router::internal::records::{Mode, Step};
 use tidegate_services::internal::TenantStore;
+
+/// The record that has the key of the do-not-call list.
+pub const HEAD_RECORD: &[u8] = b"head/0";
+/// Entries of the list in one batch. Other tenants' changes are made between two.
+const ENTRIES_AT_ONCE: usize = 20_000;
 
 #[derive(Serialize, Deserialize)]
 struct Head {
@@ -55,7 +61,7 @@ impl Records {
         Ok(self.store.get(kind, key)?.ok_or_else(|| Error::internal(format!("the record {kind}/{key} is missing")))?.bytes)
     }
 
-    pub(super) fn read(&mut self, wrapper: &Wrapper) -> Result<Data> {
+    pub(super) fn read(&mut self, wrapper: &Wrapper, stored: Option<StoredEntries>) -> Result<Data> {
         let head = self.all::<Head>("head")?.remove(&0);
         (self.keys, self.is_confirmed) = (BTreeMap::new(), head.is_none());
         let list_key = head.as_ref().map(|head| wrapper.open(&head.list_key)).transpose()?;
@@ -64,6 +70,10 @@ impl Records {
         }
         let mut do_not_call = List::new(list_key.flatten().map_or_else(new_key, Ok)?, self.all("list")?);
         do_not_call.opt_ins = self.all("optins")?;
+        if stored.is_some() && !do_not_call.buckets.is_empty() {
+            return Err(Error::internal("a part of the do-not-call list was not imported"));
+        }
+        do_not_call.stored = stored;
         for (id, wrapped) in self.all("key")? {
             self.keys.extend(wrapper.open(&wrapped)?.map(|key| (id, key)));
         }
@@ -84,8 +94,9 @@ impl Records {
         Ok(Data { last_id: head.map_or(0, |head| head.last_id), campaigns, do_not_call })
     }
 
-    /// Stores the difference in one commit, and returns whether there was any.
-    pub(super) fn write(&mut self, wrapper: &Wrapper, term: u64, before: &Data, after: &Data) -> Result<bool> {
+    /// Stores the difference, and returns whether there was any. It is one commit, but for the rest of a long import into the list.
+    pub(super) fn write(&mut self, wrapper: &Wrapper, mode: &Mode, term: u64, before: &Data, after: &mut Data) -> Result<bool> {
+        let mut entries = after.do_not_call.take_changes()?.into_iter().map(Step::Write).peekable();
         let mut actions = Vec::new();
         for (number, bucket, _) in changed(&after.do_not_call.buckets, Some(&before.do_not_call.buckets)) {
             actions.push(("list", number.to_string(), Action::Put(json(bucket)?)));
@@ -117,7 +128,7 @@ impl Records {
             actions.extend(["campaign", "key"].map(|kind| (kind, id.to_string(), Action::Delete)));
             self.keys.remove(id);
         }
-        if actions.is_empty() && self.is_confirmed {
+        if actions.is_empty() && entries.peek().is_none() && self.is_confirmed {
             return Ok(false);
         }
         // After a reading, this also wraps the key by a secret or a key store that was replaced.
@@ -128,7 +139,15 @@ impl Records {
         let change = |(kind, key, action): (&'static str, String, Action)| {
             Ok(Change { expected: self.store.revision(kind, &key)?, kind, key, action, count_max: usize::MAX })
         };
-        self.store.commit_in(Some(term), actions.into_iter().map(change).collect::<Result<_>>()?)?;
+        let mut changes: Vec<Change> = actions.into_iter().map(change).collect::<Result<_>>()?;
+        while !changes.is_empty() || entries.peek().is_some() {
+            self.store.commit_in(
+                mode,
+                Some(term),
+                std::mem::take(&mut changes),
+                entries.by_ref().take(ENTRIES_AT_ONCE).collect(),
+            )?;
+        }
         self.is_confirmed = true;
         Ok(true)
     }

@@ -1,6 +1,7 @@
 //! The [`Store`] of campaigns. The leader of the first cell reads a tenant's [`Data`] once in its term, and makes one change at a time.
 
 use super::data::Data;
+use super::do_not_call::StoredEntries;
 use super::error::{Error, Result, text};
 use super::keys::{Key, Wrapper};
 use super::records::Records;
@@ -10,9 +11,10 @@ use std::sync::Arc;
 use tidegate_feature::internal::kinds;
 use tidegate_model::TenantId;
 use tidegate_router::documents::Documents;
-use tidegate_router::internal::{Lifecycle, documents_of_kinds, lifecycle_of};
+use tidegate_router::internal::records::Mode;
+use tidegate_router::internal::{Lifecycle, lifecycle_of};
 use tidegate_router::node::Cells;
-use tidegate_services::internal::{Context, Deciding, Family, Replicas, TenantStore};
+use tidegate_services::internal::{Context, Deciding, Family, Replicas, Stores};
 
 /// The records have no limit, because a result or an opt-out must never be refused. What is added has limits of its own.
 pub(crate) const FAMILY: Family = Family::of(&kinds::CAMPAIGNS);
@@ -21,6 +23,7 @@ pub(crate) struct Store {
     cells: Cells,
     documents: Arc<Documents>,
     deciding: Arc<Deciding>,
+    stores: Stores,
     secret: Key,
     /// The tenants that have stored something.
     with_data: Arc<Mutex<BTreeSet<TenantId>>>,
@@ -48,12 +51,12 @@ impl Store {
         let root = FAMILY.root_kind();
         let arrived = Arc::clone(&with_data);
         documents.watch(move |tenant, kind| _ = kind == root && arrived.lock().insert(tenant));
-        let roots = documents_of_kinds(documents, &[root]);
-        with_data.lock().extend(roots.iter().map(|root| root.name.tenant));
+        with_data.lock().extend(documents.ordered().tenants_with(root));
         Arc::new(Self {
             cells: context.cells.clone(),
             documents: Arc::clone(documents),
             deciding: Deciding::new(context),
+            stores: Stores::new(context),
             secret: blake3::derive_key("tidegate campaigns 1", &context.secret),
             with_data,
             tenants: Mutex::default(),
@@ -87,7 +90,7 @@ impl Store {
 
     fn tenant(&self, id: TenantId) -> Arc<Tenant> {
         let new = || {
-            let store = TenantStore::new(FAMILY, id, self.documents.shelf(), self.deciding.clone());
+            let store = self.stores.of(FAMILY, id, self.deciding.clone());
             Arc::new(Tenant { records: Arc::new(Records::new(store).into()), known: Mutex::default(), long_work: Arc::default() })
         };
         Arc::clone(self.tenants.lock().entry(id).or_insert_with(new))
@@ -106,21 +109,23 @@ impl Store {
             return Ok(data);
         }
         let (store, mut records) = (Arc::clone(self), Arc::clone(&self.tenant(id).records).lock_owned().await);
-        blocking(move || store.load(id, store.deciding_term(id)?, &mut records)).await
+        blocking(move || store.load(id, store.deciding_term(id)?, &records.store.mode()?, &mut records)).await
     }
 
     fn wrapper(&self, tenant: TenantId) -> Wrapper {
         Wrapper { tenant, home: self.cells.all()[self.cells.home_of(tenant)].clone(), secret: self.secret }
     }
 
-    fn load(&self, id: TenantId, term: u64, records: &mut Records) -> Result<Arc<Data>> {
+    fn load(&self, id: TenantId, term: u64, mode: &Mode, records: &mut Records) -> Result<Arc<Data>> {
         // The tenant may have been in another shard meanwhile.
         if let Some(data) = self.cached(id).filter(|_| records.store.is_unchanged(term)) {
             return Ok(data);
         }
         let tenant = self.tenant(id);
         *tenant.known.lock() = None;
-        let data = Arc::new(records.read(&self.wrapper(id))?);
+        let stored = matches!(mode, Mode::Ordered).then(|| StoredEntries::new(Arc::clone(&self.documents), id));
+        let data = Arc::new(records.read(&self.wrapper(id), stored)?);
+        records.store.note_reading(term);
         *tenant.known.lock() = Some((term, Arc::clone(&data)));
         Ok(data)
     }
@@ -135,10 +140,11 @@ impl Store {
         let mut records = Arc::clone(&tenant.records).lock_owned().await;
         blocking(move || {
             let term = store.deciding_term(id)?;
-            let before = store.load(id, term, &mut records)?;
+            let mode = records.store.mode()?;
+            let before = store.load(id, term, &mode, &mut records)?;
             let mut after = Data::clone(&before);
             let result = change(&mut after)?;
-            if records.write(&store.wrapper(id), term, &before, &after).inspect_err(|_| *tenant.known.lock() = None)? {
+            if records.write(&store.wrapper(id), &mode, term, &before, &mut after).inspect_err(|_| *tenant.known.lock() = None)? {
                 *tenant.known.lock() = Some((term, Arc::new(after)));
             }
             Ok(result)

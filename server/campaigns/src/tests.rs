@@ -2,7 +2,7 @@
 
 use super::address::{Channel, normalise};
 use super::data::{BYTES_MAX, CAMPAIGNS_MAX, Data, ROWS_MAX};
-use super::do_not_call::{ENTRIES_MAX, List, Source};
+use super::do_not_call::{HELD_MAX, List, Source};
 use super::error::ErrorKind;
 use super::removal::expire;
 use super::row::{Outcome, Row, Status};
@@ -93,7 +93,7 @@ fn a_full_tenant_takes_more_after_a_deletion() {
 
 #[test]
 fn a_full_list_still_takes_an_opt_out() {
-    let bucket = (0..ENTRIES_MAX as u64).map(|hash| (hash, (Source::Import, 0))).collect();
+    let bucket = (0..HELD_MAX as u64).map(|hash| (hash, (Source::Import, 0))).collect();
     let mut list = List::new([7; 32], [(0, Arc::new(bucket))].into());
     assert_eq!(list.add("+12025550100", Source::Api, 1).map_err(|error| error.kind), Err(ErrorKind::Limit));
     assert_eq!(list.add("+12025550100", Source::Word, 2), Ok(true));

@@ -5,7 +5,7 @@ use crate::outreach::Senders;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tidegate_channels::NameTable;
-use tidegate_feature::internal::{Job, JobMonitor, JobRunner, Leader, RouteGroup};
+use tidegate_feature::internal::{Job, JobMonitor, JobRunner, Leader, RecordStore, RouteGroup};
 use tidegate_history::History;
 use tidegate_http::Problem;
 use tidegate_model::port::{Blobs, BoxFuture};
@@ -55,6 +55,13 @@ pub struct Context {
     pub epoch: Arc<dyn Fn() -> u64 + Send + Sync>,
     /// The time by which data expires. It does not follow a clock that has jumped ahead.
     pub retention_clock: Arc<dyn Fn() -> Timestamp + Send + Sync>,
+}
+
+impl Context {
+    /// Its way to change tenants' records.
+    pub fn records(&self) -> RecordStore {
+        RecordStore::new(Arc::clone(&self.documents), self.cells.first().cluster())
+    }
 }
 
 /// A part of the server with routes, jobs or data of its own.

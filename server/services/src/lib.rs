@@ -11,6 +11,7 @@ mod outreach;
 mod paged;
 mod suggest;
 mod system;
+mod tenant_store;
 
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
@@ -19,7 +20,8 @@ pub mod internal {
     pub use crate::forms::LiveForms;
     pub use crate::handlers::{describe_handler, problem, reply};
     pub use crate::outreach::{OUTREACH_TOPIC, OutreachRoute, SEND_WITHIN, Senders, answer_outreach, not_running};
-    pub use crate::paged::{Deciding, Family, Reading, Replicas, TenantStore, no_leader};
+    pub use crate::paged::{Deciding, Family, Reading, Replicas, no_leader};
     pub use crate::suggest::{did_you_mean, unknown};
     pub use crate::system::{random, random_token, wall_ms};
+    pub use crate::tenant_store::{Stores, TenantStore};
 }

@@ -3,7 +3,7 @@
 use super::check::check;
 use super::manifest::{Holds, Link, Manifest, Stored};
 use super::taken::{create, pour, settled};
-use super::{DATA, EVENTS, KEYS, is_log, is_passing, log_of, of_each_cell, paged, top};
+use super::{DATA, EVENTS, KEYS, is_log, is_passing, log_of, of_each_cell, paged, removals, top};
 use crate::data_dir;
 use anyhow::{Context, anyhow, ensure};
 use indicatif::ProgressBar;
@@ -13,6 +13,8 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use tidegate_history::DIRECTORY as HISTORY;
 use tidegate_journal::{RealDisk, SnapshotStore, Standing};
+use tidegate_router::documents::DIRECTORY as DOCUMENTS;
+use tidegate_router::internal::records::{RECORD_FILE, RECORD_LOG, copy_record_file, copy_selected};
 
 /// What says how far something else was read: it must never be ahead of that.
 const CURSORS: [&str; 2] = ["webhooks", "accounts"];
@@ -28,6 +30,8 @@ pub fn copy(dir: &Path, backup: &Path, holds: Holds, began_ms: u64, bar: &Progre
     let mut copier = Copier { from: dir, to: backup.join(DATA), bar, manifest: Manifest::new(holds, began_ms) };
     if holds == Holds::Keys {
         copier.keys()?;
+        let removals = |from: &Path, to: &Path| Ok(copy_selected(from, to, &removals::SELECTIONS)?);
+        copier.database_as(&format!("{DOCUMENTS}/{RECORD_FILE}"), removals::FILE, removals)?;
     } else {
         copier.everything()?;
     }
@@ -57,6 +61,12 @@ pub fn needed(dir: &Path, holds: Holds) -> anyhow::Result<u64> {
         }
     }
     Ok(if holds == Holds::AllButKeys { bytes.saturating_sub(keys) } else { bytes })
+}
+
+/// The database is copied whole, and a restored cluster begins a new log of batches.
+fn is_of_record_store(path: &str) -> bool {
+    let name = path.strip_prefix(DOCUMENTS).and_then(|rest| rest.strip_prefix('/'));
+    name.is_some_and(|name| name.starts_with(RECORD_FILE) || name.split('/').next() == Some(RECORD_LOG))
 }
 
 fn length(path: &Path) -> u64 {
@@ -143,13 +153,15 @@ impl Copier<'_> {
             let is_copied = CURSORS.contains(&top)
                 || [EVENTS, HISTORY].contains(&top)
                 || name.is_some_and(|name| !name.contains('/') && is_log(name));
-            if !is_copied && top != KEYS {
+            if !is_copied && top != KEYS && !is_of_record_store(&path) {
                 self.file(&path)?;
             }
         }
         for ((family, tenant), last_piece) in last_pieces {
             paged::read(self.from, family, tenant, last_piece)?.iter().try_for_each(|(path, bytes)| self.bytes(path, bytes))?;
         }
+        // After the documents, whose files an import removes only once the record store has them.
+        self.database(&format!("{DOCUMENTS}/{RECORD_FILE}"), |from, to| Ok(copy_record_file(from, to)?))?;
         if self.manifest.holds == Holds::AllButKeys { Ok(()) } else { self.keys() }
     }
 
@@ -173,7 +185,8 @@ impl Copier<'_> {
                 self.file(&format!("{below}{}", snapshot.file()))?;
             }
         }
-        self.database()?;
+        // Taken after the snapshots and before the log, it can go on from what they hold.
+        self.database(&format!("{HISTORY}/{}", tidegate_history::FILE), |from, to| Ok(tidegate_history::copy_file(from, to)?))?;
         for events in of_each_cell(self.from, EVENTS) {
             if self.from.join(&events).is_dir() && !self.journal(&format!("{events}/"))? {
                 return Ok(false);
@@ -182,17 +195,20 @@ impl Copier<'_> {
         self.journal(log)
     }
 
-    /// The SQLite history. Taken after the snapshots and before the log, it can go on from what they hold.
-    fn database(&mut self) -> anyhow::Result<()> {
-        let path = format!("{HISTORY}/{}", tidegate_history::FILE);
-        let (from, to) = (self.from.join(&path), self.to.join(&path));
+    /// An SQLite database as it is at one time.
+    fn database(&mut self, path: &str, copy: fn(&Path, &Path) -> anyhow::Result<()>) -> anyhow::Result<()> {
+        self.database_as(path, path, copy)
+    }
+
+    fn database_as(&mut self, source: &str, path: &str, copy: fn(&Path, &Path) -> anyhow::Result<()>) -> anyhow::Result<()> {
+        let (from, to) = (self.from.join(source), self.to.join(path));
         if !from.exists() {
             return Ok(());
         }
         drop(create(&to)?);
-        tidegate_history::copy_file(&from, &to).with_context(|| format!("{} cannot be copied", from.display()))?;
+        copy(&from, &to).with_context(|| format!("{} cannot be copied", from.display()))?;
         let digest = File::open(&to).and_then(|mut file| pour(&mut file, &mut io::sink(), self.bar));
-        self.note(&path, digest, None)
+        self.note(path, digest, None)
     }
 
     fn journal(&mut self, below: &str) -> anyhow::Result<bool> {

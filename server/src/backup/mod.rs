@@ -15,7 +15,8 @@ mod manifest;
 mod paged;
 mod place;
 mod rebuild;
-mod restore;
+pub(crate) mod removals;
+pub(crate) mod restore;
 mod taken;
 
 pub use copy::{copy, copy_log, needed, standing};

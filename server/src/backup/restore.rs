@@ -4,6 +4,7 @@
 
 use super::check::{check, log_ends};
 use super::manifest::{Manifest, Stored};
+use super::removals::{self, LaterRemovals};
 use super::taken::{create, directory, pour, sync};
 use super::{DATA, KEYS, log_of, top};
 use anyhow::{Context, bail, ensure};
@@ -11,7 +12,7 @@ use indicatif::ProgressBar;
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::os::unix::fs::symlink;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use tidegate_journal::RealDisk;
 use tidegate_model::Timestamp;
 use tidegate_replica::refound;
@@ -38,7 +39,7 @@ impl<'a> Part<'a> {
     }
 
     fn takes(&self, path: &str) -> bool {
-        self.with_keys || top(path) != KEYS
+        path != removals::FILE && (self.with_keys || top(path) != KEYS)
     }
 
     fn files(&self) -> impl Iterator<Item = &Stored> {
@@ -96,6 +97,17 @@ impl<'a> Part<'a> {
 /// Puts a backup into a directory that is empty or not there. Nothing is written unless all of it is sound. The log of a node among others
 /// becomes that of a group which has this node alone; `entropy` tells it from the former one.
 pub fn restore(parts: &[Part<'_>], dir: &Path, entropy: u64, bar: &ProgressBar) -> anyhow::Result<()> {
+    restore_with_removals(parts, &[], dir, entropy, bar).map(drop)
+}
+
+/// The same, with the removals in some files of later copies.
+pub fn restore_with_removals(
+    parts: &[Part<'_>],
+    later: &[PathBuf],
+    dir: &Path,
+    entropy: u64,
+    bar: &ProgressBar,
+) -> anyhow::Result<LaterRemovals> {
     parts.iter().try_for_each(|part| part.check(bar))?;
     if let Some(node) = parts.first() {
         let checked = check(&node.backup.join(DATA)).with_context(|| format!("{} cannot be restored", node.backup.display()))?;
@@ -108,6 +120,7 @@ pub fn restore(parts: &[Part<'_>], dir: &Path, entropy: u64, bar: &ProgressBar) 
     if let [Part { with_keys: false, .. }] = parts {
         create(&dir.join(crate::data_dir::inventory::ACCEPT_LOSS))?;
     }
+    let taken = removals::take(dir, later)?;
     create(&dir.join(super::epoch::RESTORED))?;
     // The keys may be newer than the history.
     tidegate_history::note_unknown_erasures(&dir.join(tidegate_history::DIRECTORY)).context("the history's directory")?;
@@ -123,7 +136,7 @@ pub fn restore(parts: &[Part<'_>], dir: &Path, entropy: u64, bar: &ProgressBar) 
     }
     sync(dir)?;
     fs::remove_file(&mark).with_context(|| format!("{} cannot be removed", mark.display()))?;
-    sync(dir)
+    sync(dir).map(|()| taken)
 }
 
 /// A node must not start on half of a directory.

@@ -92,7 +92,9 @@ impl Inventory {
         });
         let was_deleted = |path: &str| {
             let name = path.rsplit('/').next().unwrap_or(path);
-            documents.as_ref().is_some_and(|documents| is_file_of_deleted_tenant(documents, name))
+            let was_imported =
+                |documents: &Documents| path.starts_with(documents::DIRECTORY) && documents.ordered().has_imported_file(name);
+            documents.as_ref().is_some_and(|documents| was_imported(documents) || is_file_of_deleted_tenant(documents, name))
         };
         for (path, length) in &self.files {
             let problem = match now.files.get(path) {

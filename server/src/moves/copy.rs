@@ -2,6 +2,7 @@
 
 use super::Moves;
 use super::messages::{Question, Read};
+use super::records::RecordCopier;
 use futures_util::future::join_all;
 use serde::de::DeserializeOwned;
 use serde_bytes::ByteBuf;
@@ -80,12 +81,12 @@ pub(super) struct Copier {
     listed: (Option<u128>, bool),
     /// Digests of what has been copied.
     files: Vec<u64>,
-    documents: Vec<u64>,
+    records: RecordCopier,
     policies: BTreeSet<[u8; 32]>,
 }
 
 impl Copier {
-    /// Copies all keys, files, documents and policies that the source had at the call.
+    /// Copies all keys, files, records and policies that the source had at the call.
     pub(super) async fn pass(&mut self, source: &Source, to: &Transfer, home: &NodeHandle) -> Option<()> {
         loop {
             let files: Differing<String> = source.read(Read::Files(self.files.clone())).await?;
@@ -100,14 +101,7 @@ impl Copier {
                 break;
             }
         }
-        loop {
-            let documents: Differing<Object> = source.read(Read::Documents(self.documents.clone())).await?;
-            to.put_documents(documents.items).await?;
-            self.documents = documents.digests;
-            if documents.is_last {
-                break;
-            }
-        }
+        self.records.pass(source, to).await?;
         for hash in source.read::<Vec<[u8; 32]>>(Read::Policies).await? {
             if !self.policies.contains(&hash)
                 && let Some(text) = source.read::<Option<String>>(Read::Policy(hash)).await?

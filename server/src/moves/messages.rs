@@ -12,6 +12,7 @@ use tidegate_model::wire::{Refused, Request, Service, ServiceId};
 use tidegate_model::{CellId, Millis, NodeId, TenantId};
 use tidegate_router::events::{Event, EventNo, Gap, Page};
 use tidegate_router::internal::moves::{Export, Feed, Listing, ReadOtherShard, former_events};
+use tidegate_router::internal::records::Cursor;
 
 /// How long an answer may take. The source reads a whole file before it lends any of it.
 const PATIENCE: Millis = Millis(10_000);
@@ -62,6 +63,8 @@ pub(super) enum Read {
     Export,
     /// The exported state after so many bytes.
     State(Export, usize),
+    /// The next page of records, after so many of its bytes.
+    Records(Cursor, usize),
 }
 
 /// The number that a page of events reaches, its events, and the gap after them.
@@ -165,7 +168,10 @@ mod tests {
             variants::<Question>(),
             "Profile Reserve Leader Read AwaitExport AwaitArrival Moves Events Delay Loads HasOwnHistory"
         );
-        assert_eq!(variants::<Read>(), "FollowKeys ChangedKeys List Documents Files File Policies Policy IsReady Export State");
+        assert_eq!(
+            variants::<Read>(),
+            "FollowKeys ChangedKeys List Documents Files File Policies Policy IsReady Export State Records"
+        );
         assert_eq!(variants::<Listing>(), "Keys Notes Webhooks");
     }
 }

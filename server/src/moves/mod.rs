@@ -8,6 +8,7 @@ mod copy;
 mod driver;
 mod messages;
 mod rebalance;
+mod records;
 mod requests;
 mod source;
 mod steps;
@@ -25,6 +26,7 @@ use tidegate_model::{CellId, TenantId};
 use tidegate_router::cluster::Cluster;
 use tidegate_router::http::Api;
 use tidegate_router::internal::moves::{Residence, attach, follow_directory, read_other_shards_with, remove_departed};
+use tidegate_router::internal::records::RecordStore;
 use tidegate_router::node::Cells;
 use tokio::time::sleep;
 
@@ -39,6 +41,7 @@ struct Moves {
     /// The node's part in its first cell.
     cluster: Cluster,
     history: History,
+    records: RecordStore,
     api: Api,
     /// The address of the bucket that has this shard's files.
     bucket: Option<String>,
@@ -51,6 +54,7 @@ pub(crate) fn start(
     shards: &Arc<Shards>,
     cells: &Cells,
     (history, bucket): (&History, Option<String>),
+    records: RecordStore,
     api: &Api,
     jobs: &JobRunner,
 ) {
@@ -61,6 +65,7 @@ pub(crate) fn start(
         cells: cells.clone(),
         cluster: cluster.clone(),
         history: history.clone(),
+        records,
         api: api.clone(),
         bucket,
         states: Mutex::default(),

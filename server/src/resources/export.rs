@@ -18,9 +18,9 @@ use tidegate_model::internal::{pool, size};
 use tidegate_model::name::symbol;
 use tidegate_model::policy::{AI_SKILL, AccountProfile, AgentProfile, Delivery};
 use tidegate_model::{Millis, TenantId};
+use tidegate_router::documents::Documents;
 use tidegate_router::internal::declared::{self, Item as Declared};
 use tidegate_router::internal::resources::Export;
-use tidegate_router::replicated::Shelf;
 use tidegate_services::internal::Family;
 use toml_edit::{ArrayOfTables, DocumentMut, InlineTable, Item, Table};
 
@@ -107,13 +107,18 @@ fn has_profile(agent: &AgentView, profile: &AgentProfile) -> bool {
 }
 
 /// The names of the records that a tenant has, and that no file can declare. Blocking.
-fn left_out_records(shelf: &dyn Shelf, tenant: TenantId) -> Vec<&'static str> {
+fn left_out_records(documents: &Documents, tenant: TenantId) -> Vec<&'static str> {
     let mut names = Vec::new();
     for kind in kinds::ALL {
         let kinds::Export::LeftOut(records) = kind.export else { continue };
-        names.extend(records.iter().filter(|(_, prefix)| Family::of(kind).may_have(shelf, tenant, prefix)).map(|(name, _)| *name));
+        let has = |prefix| match kind.layout {
+            kinds::Layout::Root => Family::of(kind).may_have(documents, tenant, prefix),
+            kinds::Layout::Document => documents.ordered().records().is_some_and(|records| records.count(tenant, kind.number) > 0),
+        };
+        names.extend(records.iter().filter(|(_, prefix)| has(prefix)).map(|(name, _)| *name));
     }
     names.sort_unstable();
+    names.dedup();
     names
 }
 
@@ -158,8 +163,8 @@ impl Resources {
         for (kind, name) in declared::left_out(&self.api, tenant).await? {
             export.leave_out(kind, name);
         }
-        let shelf = self.catalogue.documents.shelf();
-        let stored = tokio::task::spawn_blocking(move || left_out_records(&*shelf, tenant));
+        let documents = std::sync::Arc::clone(&self.catalogue.documents);
+        let stored = tokio::task::spawn_blocking(move || left_out_records(&documents, tenant));
         for name in stored.await.map_err(|_| Problem::internal("the tenant's records cannot be read"))? {
             export.leave_out(name, tenant.0.to_string());
         }

@@ -45,7 +45,7 @@ pub(super) struct FileSet {
     pub(super) pieces: usize,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Piece {
     /// The key that it is stored under.
     pub(super) key: String,

@@ -55,7 +55,7 @@ use tidegate_router::admission::{self, AdmissionConfig};
 use tidegate_router::audit::{Audit, AuditError};
 use tidegate_router::auth::{AdminGrant, Admins, Provider, Role, Tokens};
 use tidegate_router::blobs::{self, BlobLimits, Files, FilesByCell, Tree};
-use tidegate_router::documents::{self, Documents};
+use tidegate_router::documents::Documents;
 use tidegate_router::http::{self, Security, SignIn};
 use tidegate_router::internal::{NodeBuilder, server_api};
 use tidegate_router::node::{Cells, TenantConfig};
@@ -191,8 +191,7 @@ impl Server {
         listener::raise_open_file_limit();
         let names = NameTable::new(names_of(&configured));
         let ai_names = Arc::clone(&names);
-        let path = dir.join(documents::DIRECTORY);
-        let documents = Arc::new(Documents::open(&path, wall_ms).with_context(|| format!("{} cannot be read", path.display()))?);
+        let documents = crate::records::open(dir, cluster.is_none())?;
         let directory = cluster.as_ref().map(|membership| Directory::open(membership, &documents, dir)).transpose()?;
         let epoch = crate::backup::token_epoch(dir, &documents)?;
         let declared = Declared::new(&parts.accounts, &ai, &reviews, &tables, bounds).with_tools(&tools);
@@ -368,11 +367,12 @@ impl Server {
         api.attach_history(history.history.clone());
         let documents = Arc::clone(&workplace.documents);
         tidegate_router::internal::knowledge::attach(&api, ai.knowledge());
+        crate::records::start(&cells, &documents)?;
         api.attach_workplace(workplace);
         if let Some(shards) = &shards {
             crate::other_shards::attach(&api, shards, cells.first().gauges());
             let stores = (&history.history, storage.as_ref().map(crate::bucket::Settings::address));
-            crate::moves::start(shards, &cells, stores, &api, &jobs);
+            crate::moves::start(shards, &cells, stores, context.records(), &api, &jobs);
         }
         let around = Surrounding {
             cells: cells.clone(),
@@ -421,6 +421,7 @@ impl Server {
         }
         let state = (Arc::clone(&resources), catching_up);
         jobs.start(Job::new("resource-catch-up", state, |(resources, done)| resources.catch_up_after_start(done)));
+        crate::backup::removals::repeat(&api, &context.documents, caught_up.clone(), &jobs).await;
         if let Some(shards) = &shards {
             shards.catch_up().await;
         }

@@ -28,10 +28,9 @@ use tidegate_router::actors::OutboxKey;
 use tidegate_router::audit::Actor;
 use tidegate_router::blobs::{BlobLimits, FilesByCell};
 use tidegate_router::cell::Retain;
-use tidegate_router::documents::{self, Documents};
 use tidegate_router::http::{Api, Problem, Workplace};
-use tidegate_router::internal::{CellBuilder, Erasure, NodeBuilder, erase_customer, know_deleted_tenants};
-use tidegate_router::keys::{Keys, Whom};
+use tidegate_router::internal::{CellBuilder, Erasure, NodeBuilder, Subject, erase_customer, know_deleted_tenants};
+use tidegate_router::keys::Keys;
 use tidegate_router::log_time::{ClockSource, SystemClock};
 use tidegate_router::node::Cells;
 use tidegate_services::internal::{Context, Features, Senders};
@@ -53,11 +52,16 @@ impl StoppedNode {
     }
 
     /// Audits the erasure and carries it out. The inner error is the API's refusal.
-    pub fn erase(&self, tenant: TenantId, whom: Whom, linked: bool) -> BoxFuture<'_, anyhow::Result<Result<Erasure, Problem>>> {
+    pub fn erase(
+        &self,
+        tenant: TenantId,
+        subject: Subject,
+        linked: bool,
+    ) -> BoxFuture<'_, anyhow::Result<Result<Erasure, Problem>>> {
         Box::pin(async move {
             let actor = Actor { name: "command line".to_owned(), ..Actor::node() };
             let asked = self.audit.asked("customer.erase", actor, Some(tenant.0), &[]).context("the audit log")?;
-            let erased = erase_customer(&self.api, tenant, whom, linked).await;
+            let erased = erase_customer(&self.api, tenant, subject, linked).await;
             let details = erased.as_ref().map(Erasure::audit_details).unwrap_or_default();
             asked.outcome(if erased.is_ok() { "done" } else { "failed" }, &details).context("the audit log")?;
             self.unnoted.get().map_or(Ok(erased), |error| Err(anyhow::anyhow!("{error}").context("the history's directory")))
@@ -69,8 +73,7 @@ async fn open(dir: &Path, disk: RealDisk, keys: Keys) -> anyhow::Result<StoppedN
     backup::refuse_unfinished(dir)?;
     let secret = data_dir::secret::open(dir)?;
     let (_, audit) = security(dir, &secret)?;
-    let path = dir.join(documents::DIRECTORY);
-    let documents = Arc::new(Documents::open(&path, wall_ms).with_context(|| format!("{} cannot be read", path.display()))?);
+    let documents = crate::records::open(dir, true)?;
     know_deleted_tenants(&keys, deletion::is_deleted(&documents));
     let unnoted = note_erasures_for_the_history(dir, &keys);
     let cell = CellBuilder::default().with_retain(Retain::All).with_source(Arc::new(WithoutDowntime(SystemClock::new())));

@@ -1,6 +1,6 @@
 //! [`Ledger`]: a tenant's rows while this node leads, and the requests that other nodes pass to it.
 //!
-//! Each row is a replicated document. The leader of the first cell reads them from a majority once in its term, and writes under
+//! Each row is a record. The leader of the first cell reads them once in its term, and writes under
 //! that term, which a deposed leader cannot do. Only a row's own [`Driver`] writes it.
 
 use super::Tools;
@@ -15,8 +15,9 @@ use std::time::Duration;
 use tidegate_feature::internal::{Job, JobRunner, Leader, Resend};
 use tidegate_model::TenantId;
 use tidegate_router::documents::Document;
+use tidegate_router::internal::records::{Mode, Step, record_of};
 use tidegate_router::internal::{document_name, read_document_as_leader, write_document_as_leader};
-use tidegate_router::replicated::{Object, Version};
+use tidegate_router::replicated::{Name, Object, Version};
 use tidegate_services::internal::wall_ms;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, sleep, timeout_at};
@@ -99,19 +100,33 @@ impl Ledger {
     async fn write(&self, tools: &Tools, row: &Row) -> Option<()> {
         let leads = || (tools.term(self.tenant) == Some(self.term)).then_some(());
         leads()?;
-        let (shelf, name) = (tools.documents.shelf(), document_name(self.tenant, Row::KIND, row.slot.into()));
+        let name = document_name(self.tenant, Row::KIND, row.slot.into());
+        let body = serde_json::to_vec(row).ok()?;
+        if let Mode::Merging(_merging) = tools.records.mode().await.ok()? {
+            self.write_object(tools, name, body).await?;
+        } else {
+            let written =
+                tools.records.commit_as_leader(self.term, self.tenant, vec![Step::Write(record_of(&name, Some(body)))]).await;
+            written.inspect_err(|error| tracing::warn!("a tool call is not stored yet, so it waits: {error}")).ok()?;
+        }
+        // A slow write may have missed the last copy of a move.
+        leads()
+    }
+
+    /// For a cluster that has no record store yet.
+    async fn write_object(&self, tools: &Tools, name: Name, body: Vec<u8>) -> Option<()> {
+        let shelf = tools.documents.shelf();
         let before = shelf.read(&[name]).pop().map(|object| object.version).unwrap_or_default();
         // Terms go back when a tenant moves to another shard, or a cluster is restored.
         let version = Version { generation: before.generation + u32::from(before.term > self.term), ..before }.next(self.term);
-        let object = Object { name, owner: 0, version, body: serde_json::to_vec(row).ok()? };
+        let object = Object { name, owner: 0, version, body };
         if let Some(cluster) = tools.cells.first().cluster() {
             write_document_as_leader(cluster, self.term, object).await.then_some(())?;
         } else {
             let kept = tokio::task::spawn_blocking(move || shelf.keep(&[object])).await.ok()?;
             kept.inspect_err(|error| tracing::error!("a tool call cannot be stored, so it waits: {error}")).ok()?;
         }
-        // A slow write may have missed the last copy of a move.
-        leads()
+        Some(())
     }
 
     fn open(self: &Arc<Self>, tools: &Arc<Tools>, row: &Row) -> Result<(), ToolCallReason> {
@@ -163,6 +178,7 @@ impl Tools {
             // Once a majority has answered in this term, no earlier leader completes a write.
             read_document_as_leader(cluster, document_name(tenant, Row::KIND, 0)).await?;
             cluster.catch_up_on_documents(true).await.then_some(())?;
+            self.records.take_over(term).await.ok()?;
         }
         let documents = Arc::clone(&self.documents);
         let rows = tokio::task::spawn_blocking(move || documents.list::<Row>(tenant)).await.ok()?;

@@ -16,6 +16,7 @@ use tidegate_feature::internal::{Job, JobMonitor, Leader, RouteGroup};
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{ConversationId, TenantId};
 use tidegate_router::documents::{Document, Documents};
+use tidegate_router::internal::records::RecordStore;
 use tidegate_router::node::Cells;
 use tidegate_services::internal::{Context, Feature, KeepsTenant};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
@@ -36,6 +37,7 @@ pub type FileTools = Vec<(TenantId, Arc<Tool>)>;
 pub struct Tools {
     pub(crate) cells: Cells,
     pub(crate) documents: Arc<Documents>,
+    pub(crate) records: RecordStore,
     pub(crate) leader: Arc<Leader>,
     keeps: KeepsTenant,
     /// Of the hashes in rows.
@@ -69,6 +71,7 @@ impl Tools {
         let tools = Arc::new(Self {
             cells: cells.clone(),
             documents: Arc::clone(&context.documents),
+            records: context.records(),
             leader: Arc::clone(&context.leader),
             keeps: Arc::clone(&context.keeps),
             key: blake3::derive_key("tidegate tool calls 1", &context.secret),

@@ -4,6 +4,7 @@ mod conventions;
 mod golden;
 mod lists;
 mod recovery;
+mod restore;
 mod rules;
 mod stored;
 mod triggers;

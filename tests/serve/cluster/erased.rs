@@ -1,6 +1,7 @@
 //! What people say lies on no node as it was said, every node shows it, and who is erased through one of them is gone from all.
 
 use super::stand::Stand;
+use crate::serve::erased::lists_of;
 use crate::serve::erased::{SAID, assert_nothing_plain};
 use crate::serve::talk::soon;
 use crate::support::run::tidegate;
@@ -39,7 +40,7 @@ async fn nothing_said_is_in_any_file_of_any_node_and_who_is_erased_is_gone_from_
     // Whether the history has caught up depends on when the election ended.
     let is_complete = told["wrote_in_complete"].as_bool().expect("a flag");
     assert_eq!(
-        told,
+        lists_of(told),
         json!({ "tenant": 1, "conversations": [his], "linked": [], "wrote_in": [], "wrote_in_complete": is_complete })
     );
     tidegate(["erase"].into_iter().chain(ask)).ends(1, &["404"]);

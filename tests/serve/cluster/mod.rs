@@ -20,6 +20,7 @@ mod mail;
 mod members;
 mod moves;
 mod nodes;
+mod records;
 mod registrar;
 mod replayed;
 mod restored;

@@ -3,6 +3,7 @@
 use super::{ADMIN, change, create};
 use crate::serve::cluster::stand::Stand;
 use crate::serve::configured::Site;
+use crate::serve::erased::lists_of;
 use crate::serve::mail::letter;
 use crate::serve::resources::{column, post};
 use crate::serve::talk::take;
@@ -101,7 +102,7 @@ async fn an_erasure_lists_the_threads_of_others_in_which_the_customer_wrote() {
     create(&node, json!({ "emails": ["ann@customer.example", "ann@work.example"] }));
     let own = text(&found("oboe")[0]);
     let erased = ok(&node, ADMIN, "POST", &format!("~/conversations/{own}/erase"), json!({ "linked": true }));
-    assert_eq!(erased, json!({ "conversations": [own], "linked": [], "wrote_in": [joint], "wrote_in_complete": true }));
+    assert_eq!(lists_of(erased), json!({ "conversations": [own], "linked": [], "wrote_in": [joint], "wrote_in_complete": true }));
     assert_eq!([found("oboe"), found("marimba")], [json!([]), json!([joint])]);
 
     let never_a_customer = change(&node, "POST", "depot@carrier.example/erase", json!({}));

@@ -8,6 +8,7 @@ use super::access::link;
 use super::configured::Site;
 use super::resources::{column, post, with_header};
 use super::workplace::{ask, get, ok, text};
+use crate::serve::erased::lists_of;
 use crate::support::node::Node;
 use crate::support::sip::until;
 use serde_json::{Value, json};
@@ -215,7 +216,9 @@ fn erasure_cancels_contacts_destroys_every_record_and_keeps_the_block() {
 
     change(&node, "PUT", "wei/block", Value::Null);
     let erased = ok(&node, ADMIN, "POST", &format!("~/conversations/{waiting}/erase"), json!({}));
-    assert_eq!(erased, json!({ "conversations": [served, waiting], "linked": [], "wrote_in": [], "wrote_in_complete": true }));
+    assert_eq!(erased["removed"], json!({ "conversations": 2, "customer_records": 2, "campaign_rows": 0 }));
+    let expected = json!({ "conversations": [served, waiting], "linked": [], "wrote_in": [], "wrote_in_complete": true });
+    assert_eq!(lists_of(erased), expected);
     assert_eq!(column(&get(&node, ADMIN, "~/contacts")["contacts"], "conversation"), json!([other]));
     let past = get(&node, ADMIN, "~/history")["contacts"].take();
     assert_eq!(
@@ -263,4 +266,42 @@ fn roles_and_tenants_are_kept_apart() {
     ok(&node, &second, "POST", "tenants/2/customers/wei@example.com/erase", json!({}));
     assert_eq!(get(&node, &second, "tenants/2/customers")["customers"], json!([]));
     assert_eq!(column(&read(&node, "?blocked=true")["customers"], "name"), json!(["first"]));
+}
+
+#[test]
+fn a_repeated_request_gets_its_first_answer_after_a_kill() {
+    let site = crate::serve::campaigns::site_with(crate::serve::campaigns::LINE);
+    let requests = [
+        ("~/customers", json!({ "name": "Only a name" })),
+        ("~/webhooks", json!({ "url": "https://receiver.example/events" })),
+        ("~/campaigns", json!({ "name": "Reminders", "account": "hotline", "queue": "sales" })),
+    ];
+    let send =
+        |node: &Node| requests.clone().map(|(path, body)| with_header(node, ADMIN, ("POST", path), "idempotency-key: k", body));
+    let node = site.start();
+    let first = send(&node);
+    node.kill();
+    let node = site.start();
+    for (first, again) in first.iter().zip(send(&node)) {
+        assert!(first.status < 300, "{}", first.text);
+        assert_eq!((again.status, again.json()), (first.status, first.json()));
+    }
+    assert_eq!(listed(&node, "").as_array().map(Vec::len), Some(1));
+    assert!(!holds(&site.path("data/documents"), "receiver.example"));
+}
+
+#[test]
+fn customers_are_listed_by_the_time_of_their_last_change() {
+    let site = Site::new();
+    let node = site.start();
+    let [ann, bo, cy] = ["ann", "bo", "cy"].map(|id| create(&node, json!({ "external_ids": [id] })));
+    let now_ms = || std::time::UNIX_EPOCH.elapsed().expect("a clock").as_millis();
+    let since = now_ms() + 1;
+    until("the next millisecond", || (now_ms() >= since).then_some(()));
+    change(&node, "PUT", "cy/block", Value::Null);
+    change(&node, "PATCH", "ann", json!({ "name": "Ann" }));
+    assert_eq!(listed(&node, &format!("changed_since_ms={since}")), json!([cy, ann]));
+    let page = read(&node, "?changed_since_ms=0&max=2");
+    assert_eq!(column(&page["customers"], "id"), json!([bo, cy]));
+    assert_eq!(listed(&node, &format!("changed_since_ms=0&after={}", text(&page["next"]))), json!([ann]));
 }

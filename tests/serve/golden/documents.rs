@@ -176,10 +176,14 @@ async fn record(archive: &Path) {
     pack(site, archive);
 }
 
-/// A document's file is named after its tenant and a number, whose top byte is its kind.
+/// Those in the record store, and those of files. A file is named after its tenant and a number, whose top byte is its kind.
 fn kinds_of_documents(site: &Deployment) -> BTreeSet<u128> {
     let files = fs::read_dir(site.dir().join("node1/documents")).expect("the documents").flatten();
-    files.filter_map(|file| Some(file.file_name().to_str()?.split(['-', '.']).nth(1)?.parse::<u128>().ok()? >> 120)).collect()
+    let merged = files.filter_map(|file| Some(file.file_name().to_str()?.split(['-', '.']).nth(1)?.parse::<u128>().ok()? >> 120));
+    let records = rusqlite::Connection::open(site.dir().join("node1/documents/records.sqlite")).expect("the record store");
+    let mut kinds = records.prepare("SELECT DISTINCT kind FROM record").expect("a query");
+    let kinds = kinds.query_map([], |row| row.get::<_, u8>(0)).expect("the kinds").map(|kind| kind.expect("a kind").into());
+    merged.chain(kinds).collect()
 }
 
 async fn resources_are_in_force(site: &Deployment) {

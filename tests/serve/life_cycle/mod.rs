@@ -22,7 +22,7 @@ const SOURCE: &str = "s1a";
 const TARGET: &str = "s2a";
 
 /// The kinds that take no marker, each with the reason why it holds no free text.
-const WITHOUT_TEXT: [(Kind, &str); 12] = [
+const WITHOUT_TEXT: [(Kind, &str); 14] = [
     (kinds::DESK_EPOCH, "a random number"),
     (kinds::CUSTOMER_BLOCK, "an empty record under a keyed hash"),
     (kinds::RESOURCE_NUMBERS, "numbers, and the names of inboxes"),
@@ -35,6 +35,8 @@ const WITHOUT_TEXT: [(Kind, &str); 12] = [
     (kinds::DIRECTORY_ROW, "the numbers of shards, and the phase of a move"),
     (kinds::OWN_SHARD, "the number of a shard"),
     (kinds::CARD_SAMPLE, "the ids of contacts and cards, and verdicts"),
+    (kinds::DO_NOT_CALL, "a source and a time under a keyed hash"),
+    (kinds::RESPONSE, "encrypted under the caller's own key, which is stored nowhere"),
 ];
 
 /// A text that was stored once.

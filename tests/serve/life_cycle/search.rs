@@ -69,6 +69,15 @@ impl Scene {
             }
             documents.push(Document { tenant: name.tenant.0, number, text: lower_case(&body) });
         }
+        let records = rusqlite::Connection::open(dir.join("records.sqlite")).expect("the record store");
+        let mut rows = records.prepare("SELECT tenant, kind, body FROM record WHERE kind > 0").expect("a query");
+        for row in rows.query_map([], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?))).expect("the records") {
+            let (tenant, number, body): (u32, u8, Option<Vec<u8>>) = row.expect("a record");
+            let kind = Kind::of(number).unwrap_or_else(|| panic!("{number} is not in the table of kinds"));
+            let body =
+                body.map(|body| if kind.layout == kinds::Layout::Root { inflate(&body).expect("a whole record") } else { body });
+            documents.push(Document { tenant, number, text: lower_case(&body.unwrap_or_default()) });
+        }
         documents
     }
 

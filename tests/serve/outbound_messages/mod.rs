@@ -2,6 +2,7 @@
 
 mod campaigns;
 mod files;
+mod identities;
 mod mock;
 
 use crate::support::mail::eventually;

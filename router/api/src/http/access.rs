@@ -12,6 +12,7 @@ use tidegate_http::Problem;
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::output::Outcome;
 use tidegate_model::port::PortError;
+use tidegate_people::internal::Removal;
 use tidegate_people::internal::SeatError;
 use tidegate_store::auth::{AdminGrant, Permission, Role};
 
@@ -134,5 +135,6 @@ pub(super) async fn remove(Path((tenant, agent)): Path<(String, String)>, asked:
     asked.api.check_not_of_resource(tenant, seat).await?;
     let (access, _) = asked.api.seat_access(tenant, seat).await?;
     asked.api.change_access(tenant, seat, access.removals, AccessChange::Remove).await?;
+    asked.api.people().note_removal(tenant, &Removal::Agent { seat: seat.0, removals: access.removals }).await;
     Ok(Json(json!({ "seat": seat.0.to_string() })))
 }

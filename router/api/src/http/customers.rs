@@ -1,4 +1,4 @@
-//! Which customer a request means: the caller's own id, or Tidegate's in hexadecimal or decimal.
+//! Which customer a request means: a number, an address, the caller's own id, or Tidegate's in hexadecimal or decimal.
 //!
 //! Digits can be all three. Routes look for each reading, and refuse if more than one is a customer.
 
@@ -26,6 +26,11 @@ fn is_id(text: &str) -> bool {
     (1..=2 * CUSTOMER_BYTES_MAX).contains(&text.len())
 }
 
+/// Whether an id is a number or an address at which a channel may know the customer under another id.
+pub(super) fn is_address(text: &str) -> bool {
+    Identity::parse(text).is_some() || text.starts_with("wechat:")
+}
+
 /// The customers that an id could mean.
 pub(super) fn readings(tenant: TenantId, text: &str, form: Option<Form>) -> Result<Vec<CustomerId>, Problem> {
     if !is_id(text) {
@@ -38,8 +43,16 @@ pub(super) fn readings(tenant: TenantId, text: &str, form: Option<Form>) -> Resu
     };
     let forms = FORMS.into_iter().map(|(_, form)| form).filter(|one| form.is_none_or(|only| only == *one));
     let mut ids: Vec<_> = forms.filter_map(read).map(CustomerId).collect();
+    let parsed = Identity::parse(text).filter(|_| form.is_none_or(|form| form == Form::Own));
+    ids.extend(parsed.map(|identity| idempotency::customer_of(tenant, &identity.subject())));
     ids.dedup();
     if ids.is_empty() { Err(Problem::parameter("customer", format!("this is not an id of the given {FORM}"))) } else { Ok(ids) }
+}
+
+/// The parameter `customer`. The plus of a number that was not escaped has become a space.
+fn named_in(query: &Query<'_>) -> Result<Option<String>, Problem> {
+    let with_plus = |text: &str| Some(format!("+{}", text.strip_prefix(' ')?)).filter(|number| is_address(number));
+    Ok(query.text("customer")?.map(|text| with_plus(&text).unwrap_or(text)))
 }
 
 /// The readings of the parameter `customer`, if it is given.
@@ -48,7 +61,7 @@ pub(super) fn in_query(tenant: TenantId, query: &Query<'_>) -> Result<Option<Vec
     // A filter for an id that nobody can have finds nothing.
     let read =
         |text: &str| if is_id(text) { readings(tenant, text, form) } else { Ok(vec![idempotency::customer_of(tenant, text)]) };
-    query.text("customer")?.map(|text| read(&text)).transpose()
+    named_in(query)?.map(|text| read(&text)).transpose()
 }
 
 /// Every customer of the directory whom an id could mean.
@@ -59,10 +72,16 @@ pub(super) async fn matches(
     form: Option<Form>,
 ) -> Result<Vec<Customer>, Problem> {
     let own = idempotency::customer_of(tenant, text);
-    let readings = readings(tenant, text, form)?.into_iter();
-    let mut identities: Vec<_> = readings.map(|id| if id == own { Identity::own(text) } else { Identity::Derived(id.0) }).collect();
+    let readings = readings(tenant, text, form)?;
+    let mut found = Vec::new();
+    if readings.contains(&own) {
+        found.extend(directory.find_written(text).await.map_err(to_problem)?);
+    }
+    if is_address(text) {
+        return Ok(found);
+    }
+    let mut identities: Vec<_> = readings.into_iter().filter(|id| *id != own).map(|id| Identity::Derived(id.0)).collect();
     identities.extend(checks::hexadecimal(text).filter(|_| text.len() == 32 && form.is_none()).map(Identity::Conversation));
-    let mut found: Vec<Customer> = Vec::new();
     for identity in identities {
         let id = |customer: &Customer| directory.id_of(&customer.records()[0]);
         let customer = directory.find(&identity).await.map_err(to_problem)?;
@@ -71,19 +90,19 @@ pub(super) async fn matches(
     Ok(found)
 }
 
-/// The saved customer whom the parameter `customer` names, if there is one.
+/// The customer whom the parameter `customer` names, if they are saved or it is a number or an address.
 pub(super) async fn saved_in_query(
     directory: &Directory<'_>,
     tenant: TenantId,
     query: &Query<'_>,
 ) -> Result<Option<Customer>, Problem> {
-    let Some(text) = query.text("customer")?.filter(|text| is_id(text)) else { return Ok(None) };
+    let Some(text) = named_in(query)?.filter(|text| is_id(text)) else { return Ok(None) };
     let form = query.choice(FORM, &FORMS)?;
     let mut found = matches(directory, tenant, &text, form).await?;
     if found.len() > 1 && found.iter().any(Customer::is_saved) {
         return Err(ambiguous());
     }
-    Ok(found.pop().filter(Customer::is_saved))
+    Ok(found.pop().filter(|customer| customer.is_saved() || is_address(&text)))
 }
 
 /// The one customer among those that were found.
@@ -103,7 +122,11 @@ pub(super) fn ambiguous() -> Problem {
 
 /// Declares the parameters of [`in_query`].
 pub(super) fn with_filter(op: Op) -> Op {
-    op.query("customer", shape::any_text(), "Only this customer: your own id, or the one in responses or events.")
-        .query(FORM, shape::words(&FORMS.map(|(word, _)| word)), "How to read `customer`, if it could mean two customers.")
-        .problems(&["ambiguous-customer"])
+    op.query(
+        "customer",
+        shape::any_text(),
+        "Only this customer: your own id, a number with `+`, an e-mail address, or the id in responses or events.",
+    )
+    .query(FORM, shape::words(&FORMS.map(|(word, _)| word)), "How to read `customer`, if it could mean two customers.")
+    .problems(&["ambiguous-customer"])
 }

@@ -18,13 +18,15 @@ use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
+use std::collections::BTreeMap;
+use tidegate_feature::internal::kinds::{self, OnErase};
 use tidegate_history::internal::{CallSearch, chat_sender, conversations_with_mail_from, list_calls};
 use tidegate_http::Problem;
 use tidegate_model::Timestamp;
 use tidegate_model::ids::{ConversationId, CustomerId, TenantId};
 use tidegate_model::port::{BoxFuture, Ingress as _};
 use tidegate_node::node::{Erased, NodeHandle};
-use tidegate_people::internal::{Customer, Directory, ERASED_REASON, Error, Identity};
+use tidegate_people::internal::{Customer, Directory, ERASED_REASON, ErasurePlan, Error, Identity, Removal};
 use tidegate_store::internal::is_record_key;
 use tidegate_store::keys::{EraseError, Whom};
 use utoipa::ToSchema;
@@ -55,6 +57,15 @@ pub struct Erasure {
     /// How many rows of campaigns were erased, with their survey answers.
     #[serde(skip_serializing_if = "Option::is_none")]
     campaign_rows: Option<usize>,
+    /// Conversations that were not erased, because they may be somebody else's too: under a number or address that the customer
+    /// had for only a part of their time, or under the digits of their number at a provider that is not known.
+    uncertain: Vec<String>,
+    /// How many were removed of each kind: `conversations`, `customer_records` and `campaign_rows`.
+    removed: BTreeMap<&'static str, usize>,
+    /// What remains, by kind: the number of conversations in `linked`, `wrote_in` and `uncertain`, and 1 for a `block`.
+    remaining: BTreeMap<&'static str, usize>,
+    /// The kinds of record that may keep a keyed hash of the customer or the id of a conversation, and no text.
+    kept_without_text: Vec<String>,
 }
 
 impl Erasure {
@@ -75,7 +86,7 @@ pub fn erase_rows_with(api: &Api, erase: EraseRows) {
     api.inner.erase_rows.get_or_init(|| erase);
 }
 
-async fn erase_rows(api: &Api, tenant: TenantId, whose: &[Whom]) -> Result<Vec<Vec<ConversationId>>, Problem> {
+pub(super) async fn erase_rows(api: &Api, tenant: TenantId, whose: &[Whom]) -> Result<Vec<Vec<ConversationId>>, Problem> {
     let Some(erase) = api.inner.erase_rows.get() else { return Ok(Vec::new()) };
     let (mut customers, mut conversations) = (Vec::new(), Vec::new());
     for whom in whose {
@@ -210,7 +221,7 @@ async fn wrote_in(
     found.map(|(conversations, is_complete)| (Vec::from_iter(conversations), is_complete)).unwrap_or_default()
 }
 
-/// The customer whom a path names, if the directory must erase them: they have a record, or their contacts are to end.
+/// The customer whom a path names, if the directory must erase them: they have a record or an address, or their contacts are to end.
 async fn in_directory(
     api: &Api,
     tenant: TenantId,
@@ -222,7 +233,8 @@ async fn in_directory(
         directory => directory?,
     };
     let mut found = meant(&directory, tenant, path).await?;
-    if !ends_contacts && !found.iter().any(Customer::is_saved) {
+    let is_address = matches!(path.0, Target::Customer(text) if customers::is_address(text));
+    if !ends_contacts && !is_address && !found.iter().any(Customer::is_saved) {
         return Ok(None);
     }
     if found.len() > 1 { Err(customers::ambiguous()) } else { Ok(found.pop()) }
@@ -233,11 +245,16 @@ async fn store_call_records(
     api: &Api,
     tenant: TenantId,
     path: (Target<'_>, Option<customers::Form>),
+    plan: Option<&ErasurePlan>,
     ends_contacts: bool,
 ) -> Option<()> {
     let directory = api.directory(tenant).ok()?;
     let customer = meant(&directory, tenant, path).await.ok()?.pop()?;
-    let conversations = directory.prepare_erasure(&customer, ends_contacts).await.ok()?;
+    let plan = match plan {
+        Some(plan) => plan,
+        None => &directory.plan_erasure(&customer).await.ok()?,
+    };
+    let conversations = directory.prepare_erasure(&customer, plan, ends_contacts).await.ok()?;
     let history = api.history().cloned()?;
     let since = std::time::UNIX_EPOCH.elapsed().ok()?.saturating_sub(HISTORY_DELAY);
     let from = Some(Timestamp(u64::try_from(since.as_millis()).ok()?));
@@ -280,15 +297,24 @@ async fn erase(sent: Sent, tenant: &str, target: Target<'_>, path: &str) -> Resu
     Ok(response)
 }
 
+/// Whom to erase.
+pub enum Subject {
+    /// By Tidegate's id.
+    Id(Whom),
+    /// By a number, an address or the tenant's own id.
+    Named(String),
+}
+
 /// Erases somebody as the routes do. The caller audits it.
-pub fn erase_customer(api: &Api, tenant: TenantId, whom: Whom, with_linked: bool) -> BoxFuture<Result<Erasure, Problem>> {
+pub fn erase_customer(api: &Api, tenant: TenantId, subject: Subject, with_linked: bool) -> BoxFuture<Result<Erasure, Problem>> {
     let api = api.clone();
     Box::pin(async move {
-        let (target, form) = match whom {
-            Whom::Customer(id) => (Target::Customer(&format!("{:016x}", id.0)), Some(customers::Form::Hex)),
-            Whom::Conversation(id) => (Target::Conversation(&format!("{:032x}", id.0)), None),
+        let (target, form) = match &subject {
+            Subject::Id(Whom::Customer(id)) => (Target::Customer(&format!("{:016x}", id.0)), Some(customers::Form::Hex)),
+            Subject::Id(Whom::Conversation(id)) => (Target::Conversation(&format!("{:032x}", id.0)), None),
+            Subject::Named(name) => (Target::Customer(name), Some(customers::Form::Own)),
         };
-        let request = Request { target, form, readings: vec![whom], with_linked, ends_contacts: None };
+        let request = Request { target, form, readings: readings(tenant, target, form)?, with_linked, ends_contacts: None };
         request.check(&api, tenant)?;
         request.carry_out(&api, tenant).await
     })
@@ -329,18 +355,25 @@ impl Request<'_> {
         let node = api.node(id);
         let senders = sender_ids(api, id, (target, form), with_linked).await;
         let customer = in_directory(api, id, (target, form), ends_contacts == Some(true)).await?;
-        if customer.is_some() {
+        let cancels = customer.as_ref().is_some_and(|customer| ends_contacts.unwrap_or(customer.is_saved()));
+        let records = customer.as_ref().map(Customer::record_ids).unwrap_or_default();
+        let mut customer_records = records.len();
+        let is_blocked = customer.as_ref().is_some_and(Customer::is_blocked);
+        let mut plan = None;
+        if let Some(customer) = &customer {
+            plan = Some(api.directory(id)?.plan_erasure(customer).await.map_err(to_problem)?);
+        }
+        if cancels {
             names::keep_reason(api, id, ERASED_REASON).await?;
         }
         // First, so that nothing more is dialled, and because the keys are the way to the customer's other ids.
         let mut whose: Vec<_> = senders.iter().flatten().copied().map(Whom::Customer).chain(readings.clone()).collect();
         let mut rows = erase_rows(api, id, &whose).await?;
-        let cancels = customer.is_some() && ends_contacts != Some(false);
-        let _erased_anyway = store_call_records(api, id, (target, form), cancels).await;
-        let mut erased = match customer {
-            Some(customer) => {
+        let _erased_anyway = store_call_records(api, id, (target, form), plan.as_ref(), cancels).await;
+        let mut erased = match customer.zip(plan.as_ref()) {
+            Some((customer, plan)) => {
                 let directory = api.directory(id)?;
-                match directory.erase(&customer, with_linked, cancels).await {
+                match directory.erase(&customer, plan, with_linked, cancels).await {
                     Err(Error::Erase(EraseError::Unknown)) => None,
                     erased => Some(erased.map_err(to_problem)?),
                 }
@@ -358,7 +391,7 @@ impl Request<'_> {
         }
         let mut chats = erased.as_ref().map(|erased| erased.conversations.clone()).unwrap_or_default();
         if let Ok(directory) = api.directory(id) {
-            directory.erase_records_of(&chats).await.map_err(to_problem)?;
+            customer_records += directory.erase_records_of(&chats).await.map_err(to_problem)?;
         }
         // A node that never had the key is not told of its end, but may have the name.
         chats.iter().for_each(|conversation| node.introduce(id, *conversation, ""));
@@ -370,11 +403,26 @@ impl Request<'_> {
             let _later = tokio::time::timeout(PURGE_WAIT, tokio::task::spawn_blocking(move || history.purge_erased())).await;
         }
         let (mut others, wrote_in_complete) = wrote_in(api, id, senders, &chats).await;
-        if erased.is_none() && others.is_empty() {
+        let mut uncertain = plan.map(|plan| plan.uncertain().to_vec()).unwrap_or_default();
+        if erased.is_none() && others.is_empty() && uncertain.is_empty() {
             return Err(problem(EraseError::Unknown));
         }
         let erased = erased.unwrap_or_else(|| Erased { conversations: Vec::new(), left: Vec::new() });
         others.retain(|other| !erased.conversations.contains(other));
+        uncertain.retain(|other| !erased.conversations.contains(other));
+        let removed =
+            [("conversations", erased.conversations.len()), ("customer_records", customer_records), ("campaign_rows", rows.len())];
+        let remaining = [
+            ("linked", erased.left.len()),
+            ("wrote_in", others.len()),
+            ("uncertain", uncertain.len()),
+            ("block", is_blocked.into()),
+        ];
+        let kept = kinds::ALL.iter().filter(|kind| matches!(kind.on_erase, OnErase::KeptAsHash | OnErase::KeptAsIds));
+        let customers = whose.iter().filter_map(|whom| if let Whom::Customer(id) = whom { Some(id.0) } else { None }).collect();
+        let conversations = erased.conversations.iter().map(|id| id.0).collect();
+        api.people().note_removal(id, &Removal::Erasure { customers, conversations, records, cancels }).await;
+        api.people().scrub_records().await;
         let named_all = |ids: &[ConversationId]| ids.iter().map(|id| format!("{:032x}", id.0)).collect::<Vec<_>>();
         Ok(Erasure {
             conversations: named_all(&erased.conversations),
@@ -382,6 +430,10 @@ impl Request<'_> {
             wrote_in: named_all(&others),
             wrote_in_complete,
             campaign_rows,
+            uncertain: named_all(&uncertain),
+            removed: removed.into(),
+            remaining: remaining.into_iter().filter(|(_, count)| *count > 0).collect(),
+            kept_without_text: kept.map(|kind| kind.name.to_lowercase()).collect(),
         })
     }
 }

@@ -14,7 +14,7 @@ pub(super) fn to_problem(error: Error) -> Problem {
         Error::Port(error) | Error::CreateTenant(CreateTenantError::Port(error)) => Problem::of_port(&error),
         Error::Seat(error) => AccessError::of(error).into(),
         Error::Internal(detail) => Problem::internal(detail),
-        Error::NotReplicated(_) => Problem::of("busy", detail).after(Millis(1_000)),
+        Error::NotReplicated(_) | Error::Overtaken => Problem::of("busy", detail).after(Millis(1_000)),
         Error::Unaudited(action) => audit::unrecorded(action),
         Error::LimitReached(_) | Error::CreateTenant(CreateTenantError::TooMany | CreateTenantError::NoMemory) => {
             Problem::of("limit-reached", detail)

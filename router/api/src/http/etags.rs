@@ -187,12 +187,15 @@ pub(super) async fn checked(
 
     // A write outdates its own ETag. So its key also records that the condition held, and a retry goes straight to the handler.
     let scope = format!("condition {} {}", request.method(), request.uri());
-    let claim = if resource.is_keyed { api.answers(grant.tenant).claim(&headers, &grant.name, &scope, &[])? } else { Claim::Free };
+    let claim = if resource.is_keyed { api.claim(grant, &headers, &scope, &[])? } else { Claim::Free };
     if matches!(claim, Claim::Done(_)) {
         return Ok(next.run(request).await);
     }
 
     let _turn = api.inner.conditional_writes.of(&path).lock_owned().await;
+    let _lock = api.people().lock_resource(&path).await.map_err(to_problem)?;
+    // Another node's write may have ended during the wait.
+    resource.reach_tenant(api, grant, &path).await?;
     let current = resource.read(&path, &headers).await?;
     match current.status() {
         StatusCode::OK => check(condition, true, current.headers().get(header::ETAG))?,

@@ -57,10 +57,13 @@ pub(super) async fn fulfil(api: &Api, wish: Wish) -> Result<Response, Problem> {
 
 async fn here(api: &Api, hooks: &Webhooks, wish: &Wish) -> Result<(Answer, bool), Problem> {
     let claim = match wish.key {
-        Some(key) => api.answers(Some(wish.tenant)).claim_key(key, &HeaderMap::new(), &wish.body)?,
+        Some(key) => {
+            api.recall(Some(wish.tenant), key)?;
+            api.answers(Some(wish.tenant)).claim_key(key, &HeaderMap::new(), &wish.body)?
+        }
         None => Claim::Free,
     };
-    request::told(claim, wish.perform(api.home(wish.tenant), hooks)).await
+    request::kept(api, Some(wish.tenant), claim, wish.perform(api.home(wish.tenant), hooks)).await
 }
 
 async fn led(api: &Api, cluster: &Cluster, wish: &Wish) -> Result<(Answer, bool), Problem> {

@@ -1,12 +1,14 @@
 //! Answers kept with the caller's Idempotency-Key, so that a repeated write is done once.
 //!
 //! A key belongs to its holder, tenant and path: the same key elsewhere is another key. The body's hash binds it: another
-//! body is refused (422), a first request still under way says so (409). Done writes are kept in memory, bounded in number and
-//! age, the oldest making room. Acts that enter the log are done once beyond that: their event's or command's id is derived
+//! body is refused (422), a first request still under way says so (409). Done writes are kept in the record store for a day, and the
+//! latest in memory too. Acts that enter the log are done once beyond that: their event's or command's id is derived
 //! from the same four parts ([`Key::event`], [`Key::command`]), so that the tenant machine itself answers the repetition, after a
 //! restart too, for as long as it keeps ids. What was refused is not kept: the same request may be taken later.
 //! It refuses to know what a write does.
 
+use super::Api;
+use super::errors::to_problem;
 use axum::http::{HeaderMap, StatusCode};
 use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
@@ -17,6 +19,7 @@ use tidegate_http::Problem;
 use tidegate_model::identity::Evidence;
 use tidegate_model::ids::{AccountId, CommandId, ConversationId, CustomerId, EventId, IdentityId, TenantId};
 use tidegate_model::time::Millis;
+use tidegate_store::auth::AdminGrant;
 use tokio::time::Instant;
 
 /// Longest key, in bytes.
@@ -79,6 +82,11 @@ impl Key {
         first(digest("tidegate/api/fingerprint/1", &[&self.0, body.to_string().as_bytes()])) as u32
     }
 
+    /// The id of the batch that a write with this key and body commits.
+    pub(super) fn batch(&self, body: &[u8]) -> u128 {
+        first(digest("tidegate/api/batch/1", &[&self.0, body]))
+    }
+
     /// The command of a seat's act under this key.
     pub(super) fn command(&self) -> CommandId {
         CommandId(first(digest("tidegate/api/command/1", &[&self.0])))
@@ -88,6 +96,12 @@ impl Key {
 /// The conversation of a platform's customer on an account: the same ids always name the same conversation.
 pub(super) fn conversation_of(account: AccountId, customer: &str) -> ConversationId {
     ConversationId(first(digest("tidegate/api/conversation/1", &[&account.0.to_le_bytes(), customer.as_bytes()])))
+}
+
+/// The threads that a provider's channel and an added one name after a customer's address, as they derive them.
+pub(super) fn threads_of(account: AccountId, address: &str) -> [ConversationId; 2] {
+    ["tidegate/provider/conversation/1", "tidegate/channel/conversation/1"]
+        .map(|domain| ConversationId(first(digest(domain, &[&account.0.to_le_bytes(), address.as_bytes()]))))
 }
 
 /// A platform's customer: the one that the web channel derives from a signed identity with the same id.
@@ -155,12 +169,12 @@ pub(super) struct Held {
 type Shared = (Option<TenantId>, [u8; 32], [u8; 32], u16, Option<String>, serde_json::Value);
 
 impl Claim {
-    /// What turns this write's answer into a text for [`keep_shared`]; nothing without a key, or for a repeat.
-    pub(super) fn sharing(&self, tenant: Option<TenantId>) -> Option<impl FnOnce(&Answer) -> String + use<>> {
+    /// Its key, and what turns this write's answer into a text for [`keep_shared`]; nothing without a key, or for a repeat.
+    pub(super) fn sharing(&self, tenant: Option<TenantId>) -> Option<([u8; 32], impl FnOnce(&Answer) -> String + use<>)> {
         let Self::First(Held { name, request, .. }) = *self else { return None };
-        Some(move |answer: &Answer| {
+        Some((name, move |answer: &Answer| {
             serde_json::json!((tenant, name, request, answer.status.as_u16(), &answer.etag, &answer.body)).to_string()
-        })
+        }))
     }
 }
 
@@ -199,6 +213,24 @@ pub(super) fn required(headers: &HeaderMap, holder: &str, path: &str) -> Result<
         Problem::of("idempotency-key-required", "send the header Idempotency-Key: a fresh random value for each new write")
             .at("Idempotency-Key")
     })
+}
+
+impl Api {
+    /// Claims the key of a request, if it names one.
+    pub(super) fn claim(&self, grant: &AdminGrant, headers: &HeaderMap, path: &str, body: &[u8]) -> Result<Claim, Problem> {
+        if let Some(key) = key(headers, &grant.name, path)? {
+            self.recall(grant.tenant, key)?;
+        }
+        self.answers(grant.tenant).claim(headers, &grant.name, path, body)
+    }
+
+    /// Brings a key's stored answer into memory, if it has one.
+    pub(super) fn recall(&self, tenant: Option<TenantId>, Key(name): Key) -> Result<(), Problem> {
+        if let Some(text) = self.people().stored_response(tenant, &name).map_err(to_problem)? {
+            keep_shared(&text, |tenant| self.answers(tenant));
+        }
+        Ok(())
+    }
 }
 
 impl Answers {

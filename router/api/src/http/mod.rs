@@ -39,6 +39,7 @@ mod paging;
 mod peak_plans;
 mod policy;
 mod references;
+pub(crate) mod removals;
 mod reply_limits;
 mod request;
 mod roster;

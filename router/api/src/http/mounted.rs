@@ -175,7 +175,7 @@ async fn serve(
     if body.len() <= REMEMBERED_BYTES_MAX {
         let (seat, removals) = agent.unwrap_or((SeatId::NONE, 0));
         let path = format!("{} {} {}-{removals}", route.declared.method, head.uri, seat.0);
-        claim = api.answers(grant.tenant).claim(&head.headers, &grant.name, &path, &body)?;
+        claim = api.claim(&grant, &head.headers, &path, &body)?;
     }
     match claim {
         Claim::Done(answer) => Ok(shown(answer, true)),

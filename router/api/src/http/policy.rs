@@ -69,8 +69,7 @@ pub(super) async fn write(
     let dry_run = dry_run?;
     let expected = condition(&headers)?;
     let text = text(&headers, body).await?;
-    let claim =
-        api.answers(grant.tenant).claim(&headers, &grant.name, &format!("{}/policy?{dry_run}", tenant.0), text.as_bytes())?;
+    let claim = api.claim(&grant, &headers, &format!("{}/policy?{dry_run}", tenant.0), text.as_bytes())?;
     once(&api, &grant, claim, activate(&api, tenant, text, (expected, dry_run), &grant.name)).await
 }
 

@@ -127,7 +127,7 @@ impl Ready {
     where
         F: Future<Output = Result<Answer, Problem>>,
     {
-        let claim = self.api.answers(self.grant.tenant).claim(&self.headers, &self.grant.name, path, &self.body)?;
+        let claim = self.api.claim(&self.grant, &self.headers, path, &self.body)?;
         once(&self.api, &self.grant, claim, act).await
     }
 
@@ -146,12 +146,29 @@ pub(super) async fn once<F>(api: &Api, grant: &AdminGrant, claim: Claim, act: F)
 where
     F: Future<Output = Result<Answer, Problem>>,
 {
-    let sharing = claim.sharing(grant.tenant);
+    kept(api, grant.tenant, claim, act).await.map(|(answer, is_repeat)| shown(answer, is_repeat))
+}
+
+/// The same, with whether the answer is an old one.
+pub(super) async fn kept<F>(api: &Api, tenant: Option<TenantId>, claim: Claim, act: F) -> Result<(Answer, bool), Problem>
+where
+    F: Future<Output = Result<Answer, Problem>>,
+{
+    let sharing = claim.sharing(tenant);
     let (answer, is_repeat) = told(claim, act).await?;
-    if let Some((text, cluster)) = sharing.zip(api.cells().all()[0].cluster()) {
-        cluster.share_response(text(&answer)).await;
+    if let Some((key, text)) = sharing {
+        Box::pin(keep(api, tenant, key, text(&answer))).await;
     }
-    Ok(shown(answer, is_repeat))
+    Ok((answer, is_repeat))
+}
+
+/// Stores an answer, or failing that gives it to the other nodes' memory.
+async fn keep(api: &Api, tenant: Option<TenantId>, key: [u8; 32], text: String) {
+    if !api.people().store_response(tenant, &key, &text, idempotency::KEPT_FOR).await
+        && let Some(cluster) = api.cells().first().cluster()
+    {
+        cluster.share_response(text).await;
+    }
 }
 
 /// As [`once`] at this node alone, with whether the answer is an old one.

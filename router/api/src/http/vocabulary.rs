@@ -39,7 +39,7 @@ pub(super) enum Vocabulary {
 }
 
 /// It is stored apart from its token, because earlier releases refuse a token with an unknown field.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 struct Pin {
     vocabulary: Vocabulary,
 }

@@ -74,9 +74,17 @@ pub const FILES: &[File] = &[
     file("tokens.json", Owner::Tokens, Loss::Logged("API tokens are no longer accepted")),
     file("audit/", Owner::Audit, Loss::Logged("the audit log is incomplete")),
     file(
+        "documents/records.sqlite",
+        Owner::Documents,
+        Loss::Logged("a customer, a campaign and all else that tenants have saved is lost, unless another node has it"),
+    ),
+    file("documents/records.sqlite-*", Owner::Documents, Loss::Ignored),
+    file("documents/tmp-*", Owner::Documents, Loss::Ignored),
+    file("documents/log", Owner::Documents, Loss::Ignored),
+    file(
         "documents/",
         Owner::Documents,
-        Loss::Logged("a user, a customer, a resource or something else made in the console or over the API is lost"),
+        Loss::Logged("a user, a tenant's name or something else made in the console or over the API is lost"),
     ),
     file(
         "history/history.sqlite",

@@ -48,7 +48,7 @@ pub enum Scope {
 pub enum Layout {
     /// Each is one document.
     Document,
-    /// A tenant has one root, which names pieces with the next number. They must be copied together.
+    /// They have keys of text and may be large. Before the record store, a tenant has one root, which names pieces with the next number.
     Root,
 }
 
@@ -98,6 +98,8 @@ pub enum OnRestore {
     Paused,
     /// It gets a new value.
     Replaced,
+    /// It also gets what a later copy has.
+    Completed,
 }
 
 /// Which export has a kind.
@@ -144,6 +146,14 @@ mod tests {
         for kind in ALL {
             let is_about_customers = kind.subjects.iter().any(|subject| *subject != Subject::User);
             assert_eq!(is_about_customers, kind.on_erase != OnErase::NoCustomerData, "{}", kind.name);
+        }
+    }
+
+    #[test]
+    fn the_record_store_has_every_kind_that_is_a_tenants_own() {
+        for number in 0..=u8::MAX {
+            let is_merged = Kind::of(number).is_some_and(|kind| kind.scope != Scope::Tenant);
+            assert_eq!(tidegate_store::internal::records::is_merged(number), is_merged, "{number}");
         }
     }
 

@@ -76,9 +76,10 @@ kinds! {
     OWN_SHARD = 71, Shard, Document, [], NoCustomerData, Forever, AsBackedUp, Export::None;
     /// Forecasts, schedules and agents' requests.
     WORKFORCE = 80, Tenant, Root, [User], NoCustomerData, UntilDeleted, AsBackedUp, Export::LeftOut(&[("workforce", "")]);
-    /// Campaigns with their rows, encrypted, and the do-not-call list, which is kept as hashes. Erasure and retention apply to the
-    /// rows, and a row expires only once it has a final result.
+    /// Campaigns with their rows, encrypted. Erasure and retention apply to the rows, and a row expires only once it has a final result.
     CAMPAIGNS = 82, Tenant, Root, [Customer, Conversation, User], Removed, Expires, Paused, Export::LeftOut(&[("campaigns", "campaign/"), ("do_not_call", "list/")]);
+    /// The keyed hash of an address on the do-not-call list. Before the record store, the list is a part of the campaigns.
+    DO_NOT_CALL = 84, Tenant, Document, [Customer], KeptAsHash, UntilDeleted, Completed, Export::LeftOut(&[("do_not_call", "")]);
     /// A tool's write. Its arguments are in the transcript.
     TOOL_CALL = 110, Tenant, Document, [Customer, Conversation, User], KeptAsHash, Bounded, AsBackedUp, Export::None;
     /// The cards that were shown in a sample of contacts.
@@ -87,4 +88,10 @@ kinds! {
     EXERCISE = 118, Tenant, Document, [], NoCustomerData, UntilDeleted, AsBackedUp, Export::Configuration;
     /// A trainee's latest attempt at an exercise.
     PRACTICE_RESULT = 119, Tenant, Document, [User], NoCustomerData, Bounded, AsBackedUp, Export::None;
+    /// The response to a write with an `Idempotency-Key`. Only the caller's key opens it.
+    RESPONSE = 120, Tenant, Document, [], NoCustomerData, Expires, AsBackedUp, Export::None;
+    /// An erasure, or the removal of a user or an agent, so that it can be repeated after a restore. It has ids, and is encrypted.
+    REMOVAL = 121, Tenant, Document, [Customer, Conversation, User], KeptAsIds, UntilDeleted, Completed, Export::None;
+    /// One that a restored node has yet to repeat.
+    PENDING_REMOVAL = 122, Tenant, Document, [], NoCustomerData, Bounded, AsBackedUp, Export::None;
 }

@@ -1,56 +1,95 @@
 //! Changes to the directory: saving, editing, merging, blocking and removing records.
 //!
-//! A node makes one change of a tenant at a time. Between nodes, the later write of a document wins.
+//! Each is one transaction, which is made again if another node has changed what it read. A node makes one of a tenant at a time.
 
 use super::index::{Block, Pointer, Stored};
 use super::{Customer, Details, Directory, RANDOM_BITS, Record, RecordState};
 use crate::error::Error;
 use crate::revision::Precondition;
+use tidegate_feature::internal::{RecordError, TRIES};
 use tidegate_model::internal::since;
 use tidegate_model::port::Ingress;
 use tidegate_store::documents::{Document, DocumentError};
 use tidegate_store::internal::{record_key, seal_record};
 use tidegate_store::keys::{EraseError, Whom};
-use tokio::sync::OwnedMutexGuard;
 
 /// The records of one person, at most.
 const MERGED_MAX: usize = 16;
 
 impl Directory<'_> {
     /// Older nodes would not block anybody, and would expire the records' keys.
-    pub(super) async fn begin(&self) -> Result<OwnedMutexGuard<()>, Error> {
+    pub(super) async fn check_version(&self) -> Result<(), Error> {
         if self.node().logic_version(self.tenant).await? < since::OUTCOMES {
             return Err(Error::NotReplicated("the customer directory needs every node of the cluster to be upgraded"));
         }
-        Ok(self.people.editing(self.tenant).await)
+        Ok(())
+    }
+
+    /// Runs `change` and commits what it has written. With `once`, its result is stored as the answer of a batch with this id.
+    pub(super) async fn changing<F>(&self, once: Option<u128>, change: impl Fn() -> F) -> Result<u64, Error>
+    where
+        F: Future<Output = Result<u64, Error>>,
+    {
+        self.check_version().await?;
+        let _turn = self.people.editing(self.tenant).await;
+        let records = &self.people.store()?.records;
+        let mode = records.mode().await?;
+        let transaction = &self.index.transaction;
+        for _ in 0..TRIES {
+            self.people.check_keeps_documents_of(self.tenant)?;
+            transaction.take_steps();
+            let answered =
+                once.zip(records.records()).map(|(id, records)| records.answer_of(id)).transpose().map_err(RecordError::from)?;
+            if let Some(answer) = answered.flatten().and_then(|answer| answer.try_into().ok()) {
+                return Ok(u64::from_le_bytes(answer));
+            }
+            let id = change().await.inspect_err(|_| drop(transaction.take_steps()))?;
+            match records.commit_transaction(&mode, transaction, once.map(|batch| (batch, id.to_le_bytes().to_vec()))).await {
+                Err(RecordError::Conflict) => {}
+                // The batch may have been a repetition, so its answer is read.
+                Ok(()) if once.is_some() && records.records().is_some() => {}
+                // A slow write may have missed the last copy of a move.
+                written => {
+                    return written
+                        .map_err(Error::from)
+                        .and_then(|()| self.people.check_keeps_documents_of(self.tenant))
+                        .map(|()| id);
+                }
+            }
+        }
+        Err(Error::Overtaken)
     }
 
     /// A customer as they are now, after the wait for another change.
     pub(super) async fn current(&self, customer: &Customer) -> Result<Customer, Error> {
         let Record { stored, state, details } = &customer.records[customer.named.0];
-        if *state == RecordState::Unsaved {
-            return Ok(self.find(&details.identities[0]).await?.unwrap_or_else(|| customer.clone()));
-        }
-        self.open(self.index.record(stored.id).ok_or(Error::UnknownCustomer)?, customer.named.1).await
-    }
-
-    async fn put<D: Document>(&self, key: &str, document: Option<D>) -> Result<(), Error> {
-        self.people.write_document(self.tenant, key, |_| Ok(document)).await
-    }
-
-    async fn change(&self, id: u64, change: impl FnOnce(&mut Stored) + Send + 'static) -> Result<(), Error> {
-        let changed = |record: Option<Stored>| {
-            let mut record = record.ok_or(Error::UnknownCustomer)?;
-            change(&mut record);
-            Ok(Some(record))
+        let now = if *state == RecordState::Unsaved {
+            self.find(&details.identities[0]).await?.unwrap_or_else(|| customer.clone())
+        } else {
+            self.open(self.index.record(stored.id)?.ok_or(Error::UnknownCustomer)?, customer.named.1).await?
         };
-        self.people.write_document(self.tenant, &id.to_string(), changed).await
+        Ok(Customer { as_written: customer.as_written, ..now })
     }
 
-    /// Stores a record's details, and returns its id.
+    /// The time of an item that is logged now.
+    fn log_time_ms(&self) -> u64 {
+        self.node().cell().log_time().0
+    }
+
+    fn put<D: Document>(&self, key: &str, document: Option<D>) -> Result<(), Error> {
+        Ok(self.index.transaction.put(key, document.as_ref())?)
+    }
+
+    fn change(&self, id: u64, change: impl FnOnce(&mut Stored)) -> Result<(), Error> {
+        let mut record = self.index.record(id)?.ok_or(Error::UnknownCustomer)?;
+        change(&mut record);
+        self.put(&id.to_string(), Some(record))
+    }
+
+    /// Writes a record's details, and returns its id.
     async fn save(&self, before: Option<&Stored>, mut details: Details, is_placeholder: bool) -> Result<u64, Error> {
         let random = getrandom::u64().map_err(|_| Error::Internal("the system's random number generator failed"))?;
-        let id = before.map_or(self.index.documents.now_ms() << RANDOM_BITS | random >> (64 - RANDOM_BITS), |before| before.id);
+        let id = before.map_or(self.people.documents()?.now_ms() << RANDOM_BITS | random >> (64 - RANDOM_BITS), |before| before.id);
         let mut hashes = Vec::new();
         details.identities.retain(|identity| {
             let hash = self.index.hash(self.handle(identity));
@@ -58,11 +97,15 @@ impl Directory<'_> {
             hashes.extend(is_new.then_some(hash));
             is_new
         });
-        if let Some(other) = hashes.iter().filter_map(|hash| self.index.owner(hash)).find(|owner| owner.id != id) {
-            return Err(Error::IdentityInUse(other.id));
+        let mut added = Vec::new();
+        for hash in &hashes {
+            match self.index.owner(hash)? {
+                Some(other) if other.id != id => return Err(Error::IdentityInUse(other.id)),
+                Some(_) => {}
+                None => added.push(hash),
+            }
         }
-        let added: Vec<_> = hashes.iter().filter(|hash| self.index.owner(hash).is_none()).cloned().collect();
-        // Checked first, so that a full directory gains no key and no pointer.
+        // Checked first, so that a full directory gains no key.
         self.check_room::<Stored>(usize::from(before.is_none()))?;
         self.check_room::<Pointer>(added.len())?;
         if let Some(cluster) = self.home.cluster() {
@@ -70,30 +113,27 @@ impl Directory<'_> {
         }
         let text = serde_json::to_string(&details).map_err(|_| Error::Internal("the record cannot be encoded"))?;
         let sealed = self.with_keys(move |keys, tenant| seal_record(keys, tenant, id, &text)).await?;
-        for hash in added {
-            self.put(&hash, Some(Pointer(id))).await?;
-        }
-        let Some(before) = before else {
-            let record = Stored { id, sealed, hashes, is_placeholder, ..Stored::default() };
-            return self.put(&id.to_string(), Some(record)).await.map(|()| id);
-        };
-        let removed: Vec<_> = before.hashes.iter().filter(|hash| !hashes.contains(hash)).cloned().collect();
-        self.change(id, move |record| (record.sealed, record.hashes, record.is_placeholder) = (sealed, hashes, is_placeholder))
-            .await?;
-        self.remove_pointers(id, &removed).await.map(|()| id)
+        added.into_iter().try_for_each(|hash| self.put(hash, Some(Pointer(id))))?;
+        let stored = before.cloned().unwrap_or_default();
+        let removed: Vec<_> = stored.hashes.iter().filter(|hash| !hashes.contains(hash)).cloned().collect();
+        self.put(&id.to_string(), Some(Stored { id, sealed, hashes, is_placeholder, ..stored }))?;
+        self.remove_pointers(id, &removed).map(|()| id)
     }
 
     fn check_room<D: Document>(&self, more: usize) -> Result<(), Error> {
-        if more > 0 && self.index.documents.count::<D>(self.tenant) + more > D::COUNT_MAX {
-            return Err(DocumentError::TooMany(D::COUNT_MAX).into());
+        let documents = self.people.documents()?;
+        let most = if documents.ordered().records().is_some() { D::RECORDS_MAX } else { D::COUNT_MAX };
+        if more > 0 && documents.count::<D>(self.tenant) + more > most {
+            return Err(DocumentError::TooMany(most).into());
         }
         Ok(())
     }
 
-    async fn remove_pointers(&self, id: u64, hashes: &[String]) -> Result<(), Error> {
+    fn remove_pointers(&self, id: u64, hashes: &[String]) -> Result<(), Error> {
         for hash in hashes {
-            let others = move |pointer: Option<Pointer>| Ok(pointer.filter(|pointer| pointer.0 != id));
-            self.people.write_document(self.tenant, hash, others).await?;
+            if self.index.transaction.get::<Pointer>(hash)?.is_some_and(|pointer| pointer.0 == id) {
+                self.put::<Pointer>(hash, None)?;
+            }
         }
         Ok(())
     }
@@ -101,123 +141,153 @@ impl Directory<'_> {
     /// The id of a customer's surviving record, which is saved if need be.
     async fn saved_id(&self, customer: &Customer, is_placeholder: bool) -> Result<u64, Error> {
         let first = &customer.records[0];
-        if customer.is_saved() { Ok(first.stored.id) } else { self.save(None, first.details.clone(), is_placeholder).await }
+        if customer.is_saved() { Ok(first.stored.id) } else { self.save(None, first.details.clone().found(), is_placeholder).await }
     }
 
-    /// Saves a new customer, and returns their id in hexadecimal. Past contacts under their identities become theirs.
-    pub async fn create(&self, details: Details) -> Result<String, Error> {
-        let _turn = self.begin().await?;
-        self.save(None, details, false).await.map(|id| format!("{id:016x}"))
+    /// Saves a new customer, and returns their id in hexadecimal. Past contacts under their identities become theirs. A repetition
+    /// with the same `request` gives the same id.
+    pub async fn create(&self, mut details: Details, request: Option<u128>) -> Result<String, Error> {
+        details.follow(&[], 0, self.log_time_ms(), false);
+        self.changing(request, || self.save(None, details.clone(), false)).await.map(|id| format!("{id:016x}"))
     }
 
-    /// Changes the record by which a customer was found, also if that is merged into another.
+    /// Changes the record by which a customer was found, also if that is merged into another. The identities that it takes away were
+    /// the customer's until now, unless it `corrects` a mistake.
     pub async fn edit(
         &self,
         customer: &Customer,
         expected: Precondition,
-        edit: impl FnOnce(&mut Details),
+        corrects: bool,
+        edit: impl Fn(&mut Details),
     ) -> Result<Customer, Error> {
-        let _turn = self.begin().await?;
-        let customer = self.current(customer).await?;
-        expected.check(Some(customer.revision()))?;
-        let Record { stored, state, mut details } = customer.records[customer.named.0].clone();
-        if state == RecordState::Unreadable {
-            return Err(Error::UnreadableCustomer);
-        }
-        edit(&mut details);
-        let id = self.save(Some(&stored).filter(|_| state != RecordState::Unsaved), details, false).await?;
-        self.read(id).await
+        let change = || async {
+            let customer = self.current(customer).await?;
+            expected.check(Some(customer.revision()))?;
+            let record = &customer.records[customer.named.0];
+            let before = match record.state {
+                RecordState::Unreadable => return Err(Error::UnreadableCustomer),
+                RecordState::Unsaved => record.details.clone().found(),
+                RecordState::Saved | RecordState::Erased => record.details.clone(),
+            };
+            let mut details = before.clone();
+            edit(&mut details);
+            details.follow(&before.identities, record.saved_at_ms().unwrap_or(0), self.log_time_ms(), corrects);
+            self.save(Some(&record.stored).filter(|_| record.state != RecordState::Unsaved), details, false).await
+        };
+        self.read(self.changing(None, change).await?).await
     }
 
     /// Makes one customer part of another. Neither's details change, so [`Self::unmerge`] restores both.
     pub async fn merge(&self, customer: &Customer, into: &Customer) -> Result<Customer, Error> {
-        let _turn = self.begin().await?;
-        let (customer, into) = (self.current(customer).await?, self.current(into).await?);
-        if self.id_of(&customer.records[0]) == self.id_of(&into.records[0]) {
-            return Ok(into);
+        let change = || async {
+            let customer = self.current(customer).await?;
+            let into = self.current(into).await?;
+            if self.id_of(&customer.records[0]) == self.id_of(&into.records[0]) {
+                return Ok(0);
+            }
+            if customer.records.len() + into.records.len() > MERGED_MAX {
+                return Err(Error::LimitReached(format!("one customer can have at most {MERGED_MAX} merged records")));
+            }
+            let child = self.saved_id(&customer, true).await?;
+            let parent = self.saved_id(&into, true).await?;
+            let children = into.records.iter().filter(|record| record.stored.merged_into == Some(parent));
+            let merged = children.map(|record| record.stored.id).chain([child]).collect();
+            self.change(parent, |record| record.merged = merged)?;
+            self.change(child, |record| record.merged_into = Some(parent)).map(|()| parent)
+        };
+        match self.changing(None, change).await? {
+            0 => self.current(into).await,
+            parent => self.read(parent).await,
         }
-        if customer.records.len() + into.records.len() > MERGED_MAX {
-            return Err(Error::LimitReached(format!("one customer can have at most {MERGED_MAX} merged records")));
-        }
-        let (child, parent) = (self.saved_id(&customer, true).await?, self.saved_id(&into, true).await?);
-        let is_kept = |id: &u64| *id != child && self.index.record(*id).is_some_and(|record| record.merged_into == Some(parent));
-        let merged = into.records[0].stored.merged.iter().copied().filter(is_kept).chain([child]).collect();
-        self.change(parent, move |record| record.merged = merged).await?;
-        self.change(child, move |record| record.merged_into = Some(parent)).await?;
-        self.read(parent).await
     }
 
     /// Takes the record by which a customer was found out of its merge. Returns the customer that it is now.
     pub async fn unmerge(&self, customer: &Customer) -> Result<Customer, Error> {
-        let _turn = self.begin().await?;
         let customer = self.current(customer).await?;
         let record = customer.records[customer.named.0].clone();
-        let Some(parent) = self.index.parent(&record.stored) else { return Ok(customer) };
         let child = record.stored.id;
-        self.change(child, |record| record.merged_into = None).await?;
-        self.change(parent.id, move |record| record.merged.retain(|id| *id != child)).await?;
-        for record in [parent.id, child].into_iter().filter_map(|id| self.index.record(id)) {
-            if record.is_placeholder && self.index.group(record.clone()).len() == 1 {
-                self.destroy(&record).await?;
-            }
+        let separate = || async {
+            let parent = self.index.record(child)?.map(|record| self.index.parent(&record)).transpose()?.flatten();
+            let Some(parent) = parent else { return Ok(0) };
+            self.change(child, |record| record.merged_into = None)?;
+            self.change(parent.id, |record| record.merged.retain(|id| *id != child)).map(|()| parent.id)
+        };
+        let parent = self.changing(None, separate).await?;
+        if parent == 0 {
+            return Ok(customer);
         }
-        if self.index.record(child).is_some() {
+        // Apart, because a destroyed key cannot be taken back if the change above fails.
+        let remove_placeholders = || async {
+            for id in [parent, child] {
+                if let Some(record) = self.index.record(id)?.filter(|record| record.is_placeholder)
+                    && self.index.group(record.clone())?.len() == 1
+                {
+                    self.destroy(&record).await?;
+                }
+            }
+            Ok(0)
+        };
+        self.changing(None, remove_placeholders).await?;
+        if self.index.record(child)?.is_some() {
             return self.read(child).await;
         }
-        let is_blocked = self.index.is_blocked(std::slice::from_ref(&record.stored));
+        let is_blocked = self.index.is_blocked(std::slice::from_ref(&record.stored))?;
         let record = Record { stored: Stored::default(), state: RecordState::Unsaved, ..record };
-        Ok(Customer { records: vec![record], named: (0, None), is_blocked })
+        Ok(Customer { records: vec![record], named: (0, None), as_written: None, is_blocked })
     }
 
     /// Writes or removes the block of each of a customer's handles.
-    pub(super) async fn put_blocks(&self, customer: &Customer, is_blocked: bool) -> Result<(), Error> {
+    pub(super) fn put_blocks(&self, customer: &Customer, is_blocked: bool) -> Result<(), Error> {
         let mut hashes: Vec<_> = customer.records.iter().flat_map(|record| record.stored.hashes.clone()).collect();
         hashes.extend(self.handles(customer).into_iter().map(|handle| self.index.hash(handle)));
         for hash in hashes {
-            if self.index.has_block(&hash) != is_blocked {
-                self.put(&hash, is_blocked.then_some(Block {})).await?;
+            if self.index.has_block(&hash)? != is_blocked {
+                self.put(&hash, is_blocked.then_some(Block {}))?;
             }
         }
         Ok(())
     }
 
-    /// Blocks or unblocks a customer. A blocked one is saved, so that the list shows them.
+    /// Blocks or unblocks a customer. A blocked one is saved if there is room, so that the list shows them.
     pub async fn set_blocked(&self, customer: &Customer, is_blocked: bool) -> Result<Customer, Error> {
-        let _turn = self.begin().await?;
-        let customer = self.current(customer).await?;
-        if is_blocked && self.handles(&customer).is_empty() {
-            return Err(Error::NothingToBlock);
-        }
-        self.put_blocks(&customer, is_blocked).await?;
-        if !is_blocked {
-            return Ok(Customer { is_blocked, ..customer });
-        }
-        for Record { stored, .. } in &customer.records {
-            if stored.is_placeholder {
-                self.change(stored.id, |record| record.is_placeholder = false).await?;
+        let change = || async {
+            let customer = self.current(customer).await?;
+            if is_blocked && self.handles(&customer).is_empty() {
+                return Err(Error::NothingToBlock);
             }
+            self.put_blocks(&customer, is_blocked)?;
+            // Each record is written, so that the customer is among those that have changed.
+            for record in customer.records.iter().filter(|_| customer.is_saved()) {
+                self.change(record.stored.id, |record| record.is_placeholder &= !is_blocked)?;
+            }
+            match self.check_room::<Stored>(1).and_then(|()| self.check_room::<Pointer>(1)) {
+                Ok(()) if is_blocked => self.saved_id(&customer, false).await,
+                _ => Ok(customer.records[0].stored.id),
+            }
+        };
+        match self.changing(None, change).await? {
+            0 => Ok(Customer { is_blocked, ..customer.clone() }),
+            id => self.read(id).await,
         }
-        self.read(self.saved_id(&customer, false).await?).await
     }
 
     /// Removes the record by which a customer was found, and returns its id. Conversations and blocks stay.
     pub async fn remove(&self, customer: &Customer) -> Result<String, Error> {
-        let _turn = self.begin().await?;
-        let customer = self.current(customer).await?;
-        let record = &customer.records[customer.named.0];
-        if !customer.is_saved() {
-            return Err(Error::UnknownCustomer);
-        }
-        self.destroy(&record.stored).await.map(|()| self.id_of(record))
+        let change = || async {
+            let customer = Some(self.current(customer).await?).filter(Customer::is_saved).ok_or(Error::UnknownCustomer)?;
+            let record = &customer.records[customer.named.0].stored;
+            self.destroy(record).await.map(|()| record.id)
+        };
+        self.changing(None, change).await.map(|id| format!("{id:016x}"))
     }
 
-    /// The key goes first: while the document is there, this can be repeated.
+    /// The key goes first: while the record is there, this can be repeated.
     pub(super) async fn destroy(&self, record: &Stored) -> Result<(), Error> {
         match self.node().erase(self.tenant, Whom::Conversation(record_key(record.id)), false).await {
             Ok(_) | Err(EraseError::Unknown) => {}
             Err(error) => return Err(Error::Erase(error)),
         }
-        self.put::<Stored>(&record.id.to_string(), None).await?;
-        self.remove_pointers(record.id, &record.hashes).await
+        self.put::<Stored>(&record.id.to_string(), None)?;
+        self.remove_pointers(record.id, &record.hashes)
     }
 }

@@ -2,6 +2,8 @@
 //! erasure that was cut short is repeated.
 
 use super::identity::Handle;
+use super::index::Stored;
+use super::sources::Reach;
 use super::{Customer, Directory, RecordState};
 use crate::error::Error;
 use std::time::{Duration, Instant};
@@ -11,6 +13,7 @@ use tidegate_model::port::Ingress;
 use tidegate_model::task::{Task, TaskAction};
 use tidegate_model::{CommandId, ConversationId, CustomerId, EventId, ReasonName};
 use tidegate_node::node::Erased;
+use tidegate_store::documents::DocumentError;
 use tidegate_store::keys::{EraseError, Whom};
 
 /// The reason of the contacts that an erasure cancels.
@@ -21,19 +24,38 @@ const ATTEMPTS: usize = 4;
 const HANG_UP_WAIT: Duration = Duration::from_secs(5);
 const HANG_UP_POLL: Duration = Duration::from_millis(20);
 
+/// Whose conversations an erasure takes.
+pub struct ErasurePlan(Reach);
+
+impl ErasurePlan {
+    /// The conversations that it leaves, because they may be somebody else's too: under a former identity, or under the digits of a
+    /// number at a provider that is not known.
+    pub fn uncertain(&self) -> &[ConversationId] {
+        &self.0.uncertain
+    }
+}
+
 impl Directory<'_> {
     /// Erases a customer. `with_linked` includes the conversations that a verified identity links to theirs. A block stays.
-    pub async fn erase(&self, customer: &Customer, with_linked: bool, ends_contacts: bool) -> Result<Erased, Error> {
-        let _turn = self.begin().await?;
+    pub async fn erase(
+        &self,
+        customer: &Customer,
+        plan: &ErasurePlan,
+        with_linked: bool,
+        ends_contacts: bool,
+    ) -> Result<Erased, Error> {
+        self.check_version().await?;
         let customer = self.current(customer).await?;
         if customer.records.iter().any(|record| record.state == RecordState::Unreadable) {
             return Err(Error::UnreadableCustomer);
         }
         if customer.is_blocked {
-            self.put_blocks(&customer, true).await?;
+            self.changing(None, || async { self.put_blocks(&customer, true).map(|()| 0) }).await?;
         }
         let mut all = Erased { conversations: Vec::new(), left: Vec::new() };
-        for handle in self.handles(&customer) {
+        let mut handles = self.handles(&customer);
+        handles.extend(plan.0.handles.iter().filter(|handle| !handles.contains(handle)).collect::<Vec<_>>());
+        for handle in handles {
             if ends_contacts {
                 self.cancel_contacts(self.conversations(handle).await?).await?;
             }
@@ -55,9 +77,7 @@ impl Directory<'_> {
             self.cancel_contacts(all.conversations.clone()).await?;
         }
         if customer.is_saved() {
-            for record in customer.records.iter().rev() {
-                self.destroy(&record.stored).await?;
-            }
+            self.destroy_all(|| customer.records.iter().rev().map(|record| self.index.record(record.stored.id)).collect()).await?;
         } else if all.conversations.is_empty() {
             return Err(Error::Erase(EraseError::Unknown));
         }
@@ -68,23 +88,62 @@ impl Directory<'_> {
     }
 
     /// Destroys the records that are saved under these erased conversations, such as a visitor's from before their sign-in.
-    /// Records that are merged with those stay, because nothing proves that they are the same person's.
-    pub async fn erase_records_of(&self, conversations: &[ConversationId]) -> Result<(), Error> {
-        let _turn = self.people.editing(self.tenant).await;
-        for id in conversations {
-            if let Some(record) = self.index.record_of(Handle::Conversation(*id)) {
-                self.destroy(&record).await?;
+    /// Records that are merged with those stay, because nothing proves that they are the same person's. Returns their number.
+    pub async fn erase_records_of(&self, conversations: &[ConversationId]) -> Result<usize, Error> {
+        let find = || conversations.iter().map(|id| self.index.record_of(Handle::Conversation(*id))).collect::<Result<Vec<_>, _>>();
+        let count = find()?.into_iter().flatten().count();
+        if count > 0 {
+            self.destroy_all(find).await?;
+        }
+        Ok(count)
+    }
+
+    /// Erases again what an erasure took. It follows no merge or link, because those of an earlier backup may have been undone.
+    pub async fn repeat_erasure(
+        &self,
+        conversations: &[ConversationId],
+        records: &[u64],
+        ends_contacts: bool,
+    ) -> Result<(), Error> {
+        if ends_contacts {
+            self.cancel_contacts(conversations.to_vec()).await?;
+        }
+        for conversation in conversations {
+            match self.node().erase(self.tenant, Whom::Conversation(*conversation), false).await {
+                Ok(_) | Err(EraseError::Unknown) => self.node().introduce(self.tenant, *conversation, ""),
+                Err(error) => return Err(Error::Erase(error)),
             }
         }
-        Ok(())
+        self.destroy_all(|| records.iter().map(|id| self.index.record(*id)).collect()).await?;
+        self.erase_records_of(conversations).await.map(drop)
+    }
+
+    async fn destroy_all(&self, find: impl Fn() -> Result<Vec<Option<Stored>>, DocumentError>) -> Result<(), Error> {
+        let destroy = || async {
+            for record in find()?.into_iter().flatten() {
+                self.destroy(&record).await?;
+            }
+            Ok(0)
+        };
+        self.changing(None, destroy).await.map(drop)
+    }
+
+    /// What an erasure will reach. Make it first, because the erasure's own items would lie after a former identity's time.
+    pub async fn plan_erasure(&self, customer: &Customer) -> Result<ErasurePlan, Error> {
+        self.node().catch_up(self.tenant).await?;
+        self.reach(customer).await.map(ErasurePlan)
     }
 
     /// The conversations that an erasure will reach. With `ends_contacts`, their calls are ended first, and log their records.
-    pub async fn prepare_erasure(&self, customer: &Customer, ends_contacts: bool) -> Result<Vec<ConversationId>, Error> {
-        self.node().catch_up(self.tenant).await?;
+    pub async fn prepare_erasure(
+        &self,
+        customer: &Customer,
+        plan: &ErasurePlan,
+        ends_contacts: bool,
+    ) -> Result<Vec<ConversationId>, Error> {
         let mut all = Vec::new();
-        for handle in self.handles(customer) {
-            all.extend(self.conversations(handle).await?);
+        for handle in &plan.0.handles {
+            all.extend(self.conversations(*handle).await?);
         }
         if !ends_contacts || customer.records.iter().any(|record| record.state == RecordState::Unreadable) {
             return Ok(all);

@@ -7,7 +7,7 @@ use tidegate_model::{ConversationId, CustomerId};
 /// The longest e-mail address, in bytes (RFC 5321).
 pub const EMAIL_BYTES_MAX: usize = 254;
 /// What the voice channel puts before a caller's number to make their id.
-pub(super) const PHONE_PREFIX: &str = "tel:";
+const PHONE_PREFIX: &str = "tel:";
 
 /// One way in which a customer is known. Its serialised form is stored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -90,6 +90,16 @@ impl Identity {
         }
     }
 
+    /// A number with its country code, or an e-mail address, as people and their programs write them. None for anything else.
+    pub fn parse(text: &str) -> Option<Self> {
+        let text: String = text.trim().chars().map(half_width).collect();
+        let bracketed = text.strip_suffix('>').and_then(|rest| rest.rsplit_once('<')).map(|(_, inner)| inner);
+        let text = bracketed.unwrap_or(&text);
+        let is_scheme = |scheme: &str| ["mailto", "tel", "sms", "whatsapp"].iter().any(|known| scheme.eq_ignore_ascii_case(known));
+        let text = text.split_once(':').filter(|(scheme, _)| is_scheme(scheme)).map_or(text, |(_, rest)| rest);
+        Self::email(text).or_else(|_| Self::phone(text, None)).ok()
+    }
+
     /// A tenant's own id. The ids of callers and senders share its namespace, and are recognised.
     pub fn own(text: &str) -> Self {
         if let Some(number) = text.strip_prefix(PHONE_PREFIX).filter(|number| is_e164(number)) {
@@ -99,6 +109,11 @@ impl Identity {
             .ok()
             .filter(|email| *email == Self::Email(text.to_owned()))
             .unwrap_or_else(|| Self::External(text.to_owned()))
+    }
+
+    /// What the channels derive its customer id from.
+    pub fn subject(&self) -> String {
+        if let Self::Phone(number) = self { format!("{PHONE_PREFIX}{number}") } else { self.text() }
     }
 
     /// As it is shown.
@@ -157,6 +172,17 @@ mod tests {
         ] {
             assert!(Identity::email(wrong).is_err(), "{wrong}");
         }
+    }
+
+    #[test]
+    fn a_number_or_an_address_is_recognised_in_its_usual_spellings() {
+        for number in ["+12125550131", "tel:+1-212-555-0131", "+1 (212) 555-0131", "whatsapp:+12125550131", " ＋12125550131"] {
+            assert_eq!(Identity::parse(number), Some(Identity::Phone("+12125550131".into())), "{number}");
+        }
+        for address in ["Nora.Vale@Customer.example", "MAILTO:nora.vale@customer.example", "Nora <NORA.VALE@customer.example>"] {
+            assert_eq!(Identity::parse(address), Some(Identity::Email("nora.vale@customer.example".into())), "{address}");
+        }
+        assert_eq!(["2125550131", "u-pia", "wechat:o6_bm", "+12"].map(Identity::parse), [None, None, None, None]);
     }
 
     #[test]

@@ -1,7 +1,7 @@
-//! The directory's documents, and what can be read from them without a key: whose a handle is, who is merged and who is blocked.
+//! The directory's records, and what can be read from them without a key: whose a handle is, who is merged and who is blocked.
 //!
-//! A change may write several documents, and may be cut short between them. So a [`Pointer`] counts only if its record lists the
-//! hash, and a merge only if both records name each other. The deciding document is written last.
+//! Before a cluster has the record store, a change may be cut short between its documents. So a [`Pointer`] counts only if its record
+//! lists the hash, and a merge only if both records name each other. The deciding document is written last.
 
 use super::identity::Handle;
 use serde::{Deserialize, Serialize};
@@ -9,7 +9,10 @@ use std::sync::Arc;
 use tidegate_feature::internal::kinds;
 use tidegate_model::{ConversationId, CustomerId, TenantId};
 use tidegate_node::node::Cells;
-use tidegate_store::documents::{Document, Documents};
+use tidegate_store::documents::{Document, DocumentError, Documents};
+use tidegate_store::internal::records::Transaction;
+
+type Read<T> = Result<T, DocumentError>;
 
 /// A saved customer, under its id.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -29,6 +32,11 @@ pub(super) struct Stored {
 impl Document for Stored {
     const KIND: u8 = kinds::CUSTOMER.number;
     const COUNT_MAX: usize = 20_000;
+    const RECORDS_MAX: usize = 10_000_000;
+
+    fn rank(&self) -> Option<u64> {
+        Some(self.id)
+    }
 }
 
 /// The record that has a handle, under the handle's hash.
@@ -38,6 +46,7 @@ pub(super) struct Pointer(pub(super) u64);
 impl Document for Pointer {
     const KIND: u8 = kinds::CUSTOMER_HANDLE.number;
     const COUNT_MAX: usize = 100_000;
+    const RECORDS_MAX: usize = 50_000_000;
 }
 
 /// A blocked handle, under its hash. It outlives the customer's record.
@@ -47,20 +56,22 @@ pub(super) struct Block {}
 impl Document for Block {
     const KIND: u8 = kinds::CUSTOMER_BLOCK.number;
     const COUNT_MAX: usize = 50_000;
+    const RECORDS_MAX: usize = 10_000_000;
 }
 
 /// One tenant's part of the documents.
 pub(super) struct Index<'a> {
-    pub(super) documents: &'a Documents,
+    pub(super) transaction: Arc<Transaction>,
     pub(super) secret: &'a [u8; 32],
-    pub(super) tenant: TenantId,
 }
 
 /// Has the cells refuse blocked customers. Call it before any channel starts, with the key of the [administration's
 /// documents](crate::internal::Administration::attach_documents).
 pub fn enforce_blocks(cells: &Cells, documents: Arc<Documents>, secret: [u8; 32]) {
     tidegate_node::internal::block_with(cells, move |tenant, conversation, customer| {
-        Index { documents: &documents, secret: &secret, tenant }.blocks(conversation, customer)
+        let blocks = || Index::new(&documents, &secret, tenant).blocks(conversation, customer);
+        let report = |error: &DocumentError| tracing::error!(%tenant, %error, "the blocks cannot be read, so a customer is let in");
+        documents.ever_had::<Block>(tenant) && blocks().inspect_err(report).unwrap_or(false)
     });
 }
 
@@ -69,7 +80,11 @@ pub fn customers_and_blocks(documents: &Documents, tenant: TenantId) -> (usize, 
     (documents.count::<Stored>(tenant), documents.count::<Block>(tenant))
 }
 
-impl Index<'_> {
+impl<'a> Index<'a> {
+    pub(super) fn new(documents: &Arc<Documents>, secret: &'a [u8; 32], tenant: TenantId) -> Self {
+        Self { transaction: Arc::new(Transaction::new(Arc::clone(documents), tenant)), secret }
+    }
+
     /// Stored: it must never change.
     pub(super) fn hash(&self, handle: Handle) -> String {
         let (kind, id) = match handle {
@@ -77,98 +92,102 @@ impl Index<'_> {
             Handle::Conversation(id) => (1, id.0),
         };
         let mut hasher = blake3::Hasher::new_keyed(&blake3::derive_key("tidegate customer directory 1", self.secret));
-        hasher.update(&self.tenant.0.to_le_bytes()).update(&[kind]).update(&id.to_le_bytes());
+        hasher.update(&self.transaction.tenant().0.to_le_bytes()).update(&[kind]).update(&id.to_le_bytes());
         data_encoding::HEXLOWER.encode(&hasher.finalize().as_bytes()[..16])
     }
 
-    pub(super) fn record(&self, id: u64) -> Option<Stored> {
-        self.documents.get(self.tenant, &id.to_string())
+    pub(super) fn record(&self, id: u64) -> Read<Option<Stored>> {
+        self.transaction.get(&id.to_string())
     }
 
-    pub(super) fn owner(&self, hash: &str) -> Option<Stored> {
-        let Pointer(id) = self.documents.get(self.tenant, hash)?;
-        self.record(id).filter(|record| record.hashes.iter().any(|own| own == hash))
+    pub(super) fn owner(&self, hash: &str) -> Read<Option<Stored>> {
+        let Some(Pointer(id)) = self.transaction.get(hash)? else { return Ok(None) };
+        Ok(self.record(id)?.filter(|record| record.hashes.iter().any(|own| own == hash)))
     }
 
     /// The record that has this handle, or this id.
-    pub(super) fn record_of(&self, handle: Handle) -> Option<Stored> {
-        self.owner(&self.hash(handle)).or_else(|| if let Handle::Customer(id) = handle { self.record(id.0) } else { None })
+    pub(super) fn record_of(&self, handle: Handle) -> Read<Option<Stored>> {
+        match (self.owner(&self.hash(handle))?, handle) {
+            (None, Handle::Customer(id)) => self.record(id.0),
+            (owner, _) => Ok(owner),
+        }
     }
 
-    pub(super) fn parent(&self, record: &Stored) -> Option<Stored> {
-        self.record(record.merged_into?).filter(|parent| parent.merged.contains(&record.id))
+    pub(super) fn parent(&self, record: &Stored) -> Read<Option<Stored>> {
+        let Some(parent) = record.merged_into else { return Ok(None) };
+        Ok(self.record(parent)?.filter(|parent| parent.merged.contains(&record.id)))
     }
 
     /// The records of one person, beginning with the one that the others are merged into.
-    pub(super) fn group(&self, mut top: Stored) -> Vec<Stored> {
-        // Two nodes can merge two records into each other at the same time.
+    pub(super) fn group(&self, mut top: Stored) -> Read<Vec<Stored>> {
+        // Before the record store, two nodes could merge two records into each other at the same time.
         let mut passed = vec![top.id];
-        while let Some(parent) = self.parent(&top).filter(|parent| !passed.contains(&parent.id)) {
+        while let Some(parent) = self.parent(&top)?.filter(|parent| !passed.contains(&parent.id)) {
             passed.push(parent.id);
             top = parent;
         }
-        let (mut group, mut next) = (vec![top], 0);
+        let mut group = vec![top];
+        let mut next = 0;
         while let Some(Stored { id, merged, .. }) = group.get(next).cloned() {
-            let is_new = |child: &Stored| child.merged_into == Some(id) && child.id != group[0].id;
-            let children: Vec<_> = merged.into_iter().filter_map(|child| self.record(child)).filter(is_new).collect();
-            group.extend(children);
+            for child in merged {
+                let child = self.record(child)?.filter(|child| child.merged_into == Some(id) && child.id != group[0].id);
+                group.extend(child);
+            }
             next += 1;
         }
-        group
+        Ok(group)
     }
 
-    pub(super) fn has_block(&self, hash: &str) -> bool {
-        self.documents.get::<Block>(self.tenant, hash).is_some()
+    pub(super) fn has_block(&self, hash: &str) -> Read<bool> {
+        Ok(self.transaction.get::<Block>(hash)?.is_some())
     }
 
     /// A person is blocked if any of their handles is, so that a merge or an edit changes no block.
-    pub(super) fn is_blocked(&self, group: &[Stored]) -> bool {
-        group.iter().flat_map(|record| &record.hashes).any(|hash| self.has_block(hash))
+    pub(super) fn is_blocked(&self, group: &[Stored]) -> Read<bool> {
+        group.iter().flat_map(|record| &record.hashes).try_fold(false, |found, hash| Ok(found || self.has_block(hash)?))
     }
 
-    fn blocks(&self, conversation: ConversationId, customer: CustomerId) -> bool {
+    fn blocks(&self, conversation: ConversationId, customer: CustomerId) -> Read<bool> {
         let is_blocked = |handle| {
             let hash = self.hash(handle);
-            self.has_block(&hash) || self.owner(&hash).is_some_and(|record| self.is_blocked(&self.group(record)))
+            match self.owner(&hash)? {
+                Some(record) => self.is_blocked(&self.group(record)?),
+                None => self.has_block(&hash),
+            }
         };
-        self.documents.ever_had::<Block>(self.tenant)
-            && (!customer.is_none() && is_blocked(Handle::Customer(customer))
-                || !conversation.is_none() && is_blocked(Handle::Conversation(conversation)))
+        Ok(!customer.is_none() && is_blocked(Handle::Customer(customer))?
+            || !conversation.is_none() && is_blocked(Handle::Conversation(conversation))?)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tidegate_store::documents::DocumentError;
 
-    fn with_index(records: &[(u64, Option<u64>, &[u64])], check: impl FnOnce(&Index<'_>)) {
-        let dir = tempfile::tempdir().expect("a directory");
-        let index = Index { documents: &Documents::open(dir.path(), || 1).expect("opened"), secret: &[1; 32], tenant: TenantId(1) };
-        for &(id, merged_into, merged) in records {
-            let record = Stored { id, merged_into, merged: merged.to_vec(), ..Stored::default() };
-            index.documents.update(index.tenant, &id.to_string(), |_| Ok::<_, DocumentError>(Some(record))).expect("written");
-        }
-        check(&index);
+    fn index(dir: &tempfile::TempDir, tenant: u32) -> Index<'static> {
+        Index::new(&Arc::new(Documents::open(dir.path(), || 1).expect("opened")), &[1; 32], TenantId(tenant))
     }
 
     #[test]
     fn half_a_merge_does_not_count_and_a_circle_ends() {
         let records: [(_, _, &[u64]); 6] =
             [(1, None, &[2, 3]), (2, Some(1), &[]), (3, None, &[]), (4, Some(1), &[]), (5, Some(6), &[6]), (6, Some(5), &[5])];
-        with_index(&records, |index| {
-            let group = |id| index.group(index.record(id).expect("a record")).iter().map(|record| record.id).collect::<Vec<_>>();
-            assert_eq!([1, 2, 3, 4, 5].map(group), [vec![1, 2], vec![1, 2], vec![3], vec![4], vec![6, 5]]);
-        });
+        let index = index(&tempfile::tempdir().expect("a directory"), 1);
+        for (id, merged_into, merged) in records {
+            let record = Stored { id, merged_into, merged: merged.to_vec(), ..Stored::default() };
+            index.transaction.put(&id.to_string(), Some(&record)).expect("written");
+        }
+        let group = |id| index.group(index.record(id).expect("read").expect("a record")).expect("read");
+        let ids = |id| group(id).iter().map(|record| record.id).collect::<Vec<_>>();
+        assert_eq!([1, 2, 3, 4, 5].map(ids), [vec![1, 2], vec![1, 2], vec![3], vec![4], vec![6, 5]]);
     }
 
     #[test]
     fn hashes_keep_their_value_and_differ_between_tenants() {
-        with_index(&[], |index| {
-            let hash = index.hash(Handle::Customer(CustomerId(7)));
-            assert_eq!(hash, "d8aa960a0a4dfa5a7fba586c5c5df653");
-            assert_ne!(hash, index.hash(Handle::Conversation(ConversationId(7))));
-            assert_ne!(hash, Index { tenant: TenantId(2), ..*index }.hash(Handle::Customer(CustomerId(7))));
-        });
+        let dir = tempfile::tempdir().expect("a directory");
+        let hash = index(&dir, 1).hash(Handle::Customer(CustomerId(7)));
+        assert_eq!(hash, "d8aa960a0a4dfa5a7fba586c5c5df653");
+        assert_ne!(hash, index(&dir, 1).hash(Handle::Conversation(ConversationId(7))));
+        assert_ne!(hash, index(&dir, 2).hash(Handle::Customer(CustomerId(7))));
     }
 }

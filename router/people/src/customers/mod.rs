@@ -1,34 +1,31 @@
 //! The customer directory: one [`Customer`] across channels. [`Directory`] finds and changes them.
 //!
 //! Channels derive a customer id from a number, an address or a tenant's own id, and know nothing else of the directory. Somebody who
-//! has only called or written is a customer without a record. Editing, merging or blocking saves one: a replicated document whose
+//! has only called or written is a customer without a record. Editing, merging or blocking saves one: a record whose
 //! details are encrypted under a key of their own, and that is found by keyed hashes (`index`).
 
 mod edit;
 pub(crate) mod erase;
 pub(crate) mod identity;
 pub(crate) mod index;
+pub(crate) mod list;
+mod sources;
 
 use crate::administration::Administration;
 use crate::error::Error;
 use crate::revision::Revision;
-use identity::{Handle, Identity, PHONE_PREFIX};
+use identity::{Handle, Identity};
 use index::{Index, Stored};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use tidegate_model::port::PortError;
-use tidegate_model::{ConversationId, CustomerId, TenantId};
+use tidegate_model::{AccountId, ConversationId, CustomerId, TenantId};
 use tidegate_node::node::NodeHandle;
 use tidegate_store::internal::{Opened, customer_of, is_record_key, open_record, record_key};
 use tidegate_store::keys::{Keys, Whom};
 
 /// The bits of a record's id that are random. Those above are the time at which it was saved.
 const RANDOM_BITS: u32 = 22;
-/// Records that one page of a filtered list looks at.
-const SCANNED_MAX: usize = 1_000;
-/// The newest conversations of each identity whose verified links are followed.
-const FOLLOWED_MAX: usize = 32;
 
 /// What is known about a customer. Its serialised form is stored, encrypted.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -42,6 +39,8 @@ pub struct Details {
     pub attributes: BTreeMap<String, String>,
     /// Each belongs to one record.
     pub identities: Vec<Identity>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    held: Vec<sources::Held>,
 }
 
 /// Whether a record is stored and can be read.
@@ -89,6 +88,8 @@ pub struct Customer {
     records: Vec<Record>,
     /// The place of the record that was asked for, and the handle by which it was found.
     named: (usize, Option<Handle>),
+    /// The tenant's own id that reads like the number or address by which they were found.
+    as_written: Option<Handle>,
     is_blocked: bool,
 }
 
@@ -108,6 +109,11 @@ impl Customer {
         self.records[0].state != RecordState::Unsaved
     }
 
+    /// The ids of their saved records.
+    pub fn record_ids(&self) -> Vec<u64> {
+        self.records.iter().filter(|record| record.state != RecordState::Unsaved).map(|record| record.stored.id).collect()
+    }
+
     /// It changes with every edit and merge.
     pub fn revision(&self) -> Revision {
         Revision::of(&self.records.iter().map(|record| (record.stored.id, &record.stored.sealed)).collect::<Vec<_>>())
@@ -120,8 +126,14 @@ impl Customer {
     }
 }
 
-/// Derives a customer id from a tenant's own id, as the channels do.
-pub type DeriveId = fn(TenantId, &str) -> CustomerId;
+/// Derives ids as the channels do.
+#[derive(Clone, Copy)]
+pub struct Derive {
+    /// A customer's, from the tenant's own id.
+    pub customer: fn(TenantId, &str) -> CustomerId,
+    /// Those of a provider's and of an added channel's thread with an address.
+    pub threads: fn(AccountId, &str) -> [ConversationId; 2],
+}
 
 /// One tenant's customers.
 pub struct Directory<'a> {
@@ -131,15 +143,15 @@ pub struct Directory<'a> {
     /// The cell that has the tenant's keys.
     home: &'a NodeHandle,
     keys: Keys,
-    derive_id: DeriveId,
+    derive: Derive,
 }
 
 impl Administration {
     /// A tenant's customer directory.
-    pub fn directory(&self, tenant: TenantId, derive_id: DeriveId) -> Result<Directory<'_>, Error> {
+    pub fn directory(&self, tenant: TenantId, derive: Derive) -> Result<Directory<'_>, Error> {
         let (store, home) = (self.store()?, &self.cells.all()[self.cells.home_of(tenant)]);
-        let (index, keys) = (Index { documents: &store.documents, secret: &store.key, tenant }, home.keys().ok_or(Error::NoKeys)?);
-        Ok(Directory { people: self, index, tenant, home, keys: keys.clone(), derive_id })
+        let keys = home.keys().ok_or(Error::NoKeys)?.clone();
+        Ok(Directory { people: self, index: Index::new(&store.documents, &store.key, tenant), tenant, home, keys, derive })
     }
 }
 
@@ -155,8 +167,9 @@ impl Directory<'_> {
 
     fn handle(&self, identity: &Identity) -> Handle {
         match identity {
-            Identity::Phone(number) => Handle::Customer((self.derive_id)(self.tenant, &format!("{PHONE_PREFIX}{number}"))),
-            Identity::Email(text) | Identity::External(text) => Handle::Customer((self.derive_id)(self.tenant, text)),
+            Identity::Phone(_) | Identity::Email(_) | Identity::External(_) => {
+                Handle::Customer((self.derive.customer)(self.tenant, &identity.subject()))
+            }
             Identity::Derived(id) => Handle::Customer(CustomerId(*id)),
             Identity::Conversation(id) => Handle::Conversation(ConversationId(*id)),
         }
@@ -167,6 +180,7 @@ impl Directory<'_> {
         let mut handles: Vec<_> = identities.map(|identity| self.handle(identity)).collect();
         // An erased record no longer says what it was found by.
         handles.extend(customer.named.1.filter(|handle| !handles.contains(handle)));
+        handles.extend(customer.as_written.filter(|handle| !handles.contains(handle)));
         handles
     }
 
@@ -196,7 +210,7 @@ impl Directory<'_> {
         let mut identity = identity.clone();
         let mut is_seen = false;
         if let Handle::Conversation(id) = self.handle(&identity)
-            && self.index.record_of(Handle::Conversation(id)).is_none()
+            && self.index.record_of(Handle::Conversation(id))?.is_none()
         {
             if is_record_key(id) || id.is_none() {
                 return Ok(None);
@@ -209,30 +223,48 @@ impl Directory<'_> {
             }
         }
         let handle = self.handle(&identity);
-        if let Some(record) = self.index.record_of(handle) {
+        if let Some(record) = self.index.record_of(handle)? {
             let by = Some(handle).filter(|_| identity != Identity::Derived(record.id));
             return self.open(record, by).await.map(Some);
         }
-        let is_blocked = self.index.has_block(&self.index.hash(handle));
+        let is_blocked = self.index.has_block(&self.index.hash(handle))?;
         if !is_seen && !is_blocked && self.conversations(handle).await?.is_empty() {
-            return Ok(None);
+            let reach = self.reach_of(&identity).await?;
+            if reach.handles == [handle] && reach.uncertain.is_empty() {
+                return Ok(None);
+            }
         }
         let details = Details { identities: vec![identity], ..Details::default() };
         let record = Record { stored: Stored::default(), state: RecordState::Unsaved, details };
-        Ok(Some(Customer { records: vec![record], named: (0, Some(handle)), is_blocked }))
+        Ok(Some(Customer { records: vec![record], named: (0, Some(handle)), as_written: None, is_blocked }))
     }
 
-    /// The saved customer of a conversation whose customer id is known. Without one, it costs only look-ups in memory.
+    /// The customer whom a text names: a number or an address in any usual spelling, or the tenant's own id.
+    pub async fn find_written(&self, text: &str) -> Result<Option<Customer>, Error> {
+        let literal = Identity::own(text);
+        let exact = self.find(&literal).await?;
+        let Some(identity) = Identity::parse(text).filter(|identity| *identity != literal) else { return Ok(exact) };
+        match (self.find(&identity).await?, exact) {
+            (_, Some(saved)) if saved.is_saved() => Ok(Some(saved)),
+            (Some(customer), Some(_)) => Ok(Some(Customer { as_written: Some(self.handle(&literal)), ..customer })),
+            (customer, exact) => Ok(customer.or(exact)),
+        }
+    }
+
+    /// The saved customer of a conversation whose customer id is known. Without one, it reads no key.
     pub async fn saved(&self, conversation: ConversationId, customer: CustomerId) -> Result<Option<Customer>, Error> {
-        let by_customer = || if customer.is_none() { None } else { self.index.record_of(Handle::Customer(customer)) };
-        let Some(record) = self.index.record_of(Handle::Conversation(conversation)).or_else(by_customer) else { return Ok(None) };
+        let record = match self.index.record_of(Handle::Conversation(conversation))? {
+            None if !customer.is_none() => self.index.record_of(Handle::Customer(customer))?,
+            record => record,
+        };
+        let Some(record) = record else { return Ok(None) };
         self.open(record, None).await.map(Some)
     }
 
     /// The customer whom a record belongs to.
     async fn open(&self, record: Stored, by: Option<Handle>) -> Result<Customer, Error> {
-        let (id, group) = (record.id, self.index.group(record));
-        let (place, is_blocked) = (group.iter().position(|record| record.id == id).unwrap_or(0), self.index.is_blocked(&group));
+        let (id, group) = (record.id, self.index.group(record)?);
+        let (place, is_blocked) = (group.iter().position(|record| record.id == id).unwrap_or(0), self.index.is_blocked(&group)?);
         let mut records = Vec::new();
         for stored in group {
             let decrypt = |sealed: String| self.with_keys(move |keys, _| Ok(open_record(keys, &sealed)));
@@ -249,68 +281,10 @@ impl Directory<'_> {
             let (state, details) = read.map_or_else(|state| (state, Details::default()), |details| (RecordState::Saved, details));
             records.push(Record { stored, state, details });
         }
-        Ok(Customer { records, named: (place, by), is_blocked })
+        Ok(Customer { records, named: (place, by), as_written: None, is_blocked })
     }
 
     async fn read(&self, id: u64) -> Result<Customer, Error> {
-        self.open(self.index.record(id).ok_or(Error::UnknownCustomer)?, None).await
-    }
-
-    /// Saved customers with ids below `before`, newest first, and where the next page begins.
-    pub async fn list(
-        &self,
-        before: u64,
-        max: usize,
-        is_wanted: impl Fn(&Customer) -> bool + Send + Sync,
-        blocked_only: bool,
-    ) -> Result<(Vec<Customer>, Option<u64>), Error> {
-        let (documents, tenant) = (Arc::clone(&self.people.store()?.documents), self.tenant);
-        let all = tokio::task::spawn_blocking(move || documents.list::<Stored>(tenant));
-        let mut all = all.await.map_err(|_| PortError::Closed)?;
-        all.retain(|record| record.id < before);
-        all.sort_unstable_by_key(|record| std::cmp::Reverse(record.id));
-        let (mut found, mut last) = (Vec::new(), None);
-        for (scanned, record) in all.into_iter().enumerate() {
-            if found.len() == max || scanned == SCANNED_MAX {
-                return Ok((found, last));
-            }
-            last = Some(record.id);
-            if self.index.parent(&record).is_none() && (!blocked_only || self.index.is_blocked(&self.index.group(record.clone()))) {
-                let customer = self.open(record, None).await?;
-                found.extend(Some(customer).filter(&is_wanted));
-            }
-        }
-        Ok((found, None))
-    }
-
-    /// The customer ids and conversations whose contacts are a customer's, with those that a verified identity links to them.
-    pub async fn sources(&self, customer: &Customer) -> Result<(Vec<CustomerId>, Vec<ConversationId>), Error> {
-        let (mut customers, mut own) = (Vec::new(), Vec::new());
-        for handle in self.handles(customer) {
-            match handle {
-                Handle::Customer(id) => customers.push(id),
-                Handle::Conversation(id) => own.push(id),
-            }
-            own.extend(self.conversations(handle).await?.into_iter().take(FOLLOWED_MAX));
-        }
-        let with_links = self.node().query(self.tenant, move |machine| {
-            let linked: Vec<_> = own.iter().flat_map(|id| machine.linked(*id)).map(|other| other.conversation).collect();
-            [own, linked].concat()
-        });
-        let mut conversations = with_links.await?;
-        conversations.sort_unstable();
-        conversations.dedup();
-        Ok((customers, conversations))
-    }
-
-    /// A customer's ids on all channels. `with_linked` adds those of the conversations that a verified identity links to theirs.
-    pub async fn customer_ids(&self, customer: &Customer, with_linked: bool) -> Result<Vec<CustomerId>, Error> {
-        let (mut ids, mut conversations) = self.sources(customer).await?;
-        conversations.retain(|_| with_linked);
-        let linked = self.with_keys(move |keys, tenant| {
-            conversations.into_iter().map(|id| customer_of(keys, tenant, id)).collect::<Result<Vec<_>, _>>()
-        });
-        ids.extend(linked.await?.into_iter().flatten().filter(|id| !id.is_none()));
-        Ok(ids)
+        self.open(self.index.record(id)?.ok_or(Error::UnknownCustomer)?, None).await
     }
 }

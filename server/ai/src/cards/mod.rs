@@ -22,7 +22,8 @@ use tidegate_feature::internal::{Job, RouteGroup};
 use tidegate_model::port::{PortError, TranscriptItem};
 use tidegate_model::{ConversationId, TenantId, Timestamp};
 use tidegate_outcomes::{DAY, WEEK};
-use tidegate_router::documents::{Document, DocumentError, Documents};
+use tidegate_router::documents::{Document, Documents};
+use tidegate_router::internal::records::{RecordError, RecordStore};
 use tidegate_router::node::Cells;
 use tidegate_services::internal::{Context, Feature, KeepsTenant, LiveForms};
 use tidegate_tools::internal::Tools;
@@ -155,7 +156,7 @@ impl Cards {
     }
 
     /// Edits a contact's slot on a majority of the nodes, and says whether that worked. An edit without effect writes nothing.
-    async fn change(&self, tenant: TenantId, contact: u64, edit: impl Fn(&mut Slot) + Send + 'static) -> bool {
+    async fn change(&self, tenant: TenantId, contact: u64, edit: impl Fn(&mut Slot) + Clone + Send + 'static) -> bool {
         let before = self.slot(tenant, contact);
         let mut after = before.clone();
         edit(&mut after);
@@ -165,17 +166,13 @@ impl Cards {
         if !(self.keeps)(tenant) || self.cells.is_deleted(tenant) {
             return false;
         }
-        let documents = Arc::clone(&self.documents);
-        let written = spawn_blocking(move || {
-            documents.update(tenant, &Slot::key(contact), |slot: Option<Slot>| {
-                let mut slot = slot.unwrap_or_default();
-                edit(&mut slot);
-                Ok::<_, DocumentError>(Some(slot))
-            })
-        });
-        let Ok(Ok(object)) = written.await else { return false };
-        let Some(cluster) = self.cells.first().cluster() else { return true };
-        cluster.share_document(object).await
+        let change = move |slot: Option<Slot>| {
+            let mut slot = slot.unwrap_or_default();
+            edit(&mut slot);
+            Ok::<_, RecordError>(Some(slot))
+        };
+        let records = RecordStore::new(Arc::clone(&self.documents), self.cells.first().cluster());
+        records.update(tenant, &Slot::key(contact), change).await.is_ok()
     }
 }
 

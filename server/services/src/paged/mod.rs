@@ -1,4 +1,4 @@
-//! Records that can be large and change in atomic batches, on top of replicated documents.
+//! Large records in atomic batches on top of merging documents, for a cluster in which some node knows no record store.
 //!
 //! `store` decides on a tenant's changes, `pieces` lays them out in documents, and `replicas` brings those to the other nodes.
 
@@ -10,4 +10,5 @@ mod tests;
 
 pub use pieces::Family;
 pub use replicas::{Deciding, Reading, no_leader};
-pub use store::{Replicas, TenantStore};
+pub use store::Replicas;
+pub(crate) use {replicas::not_confirmed, store::PagedStore, store::unreadable};

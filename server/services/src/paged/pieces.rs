@@ -14,8 +14,10 @@ use std::sync::Arc;
 use tidegate_feature::internal::kinds::{self, Kind, Layout};
 use tidegate_feature::internal::{deflate, inflate};
 use tidegate_model::TenantId;
+use tidegate_router::documents::Documents;
 use tidegate_router::internal::document_name;
-use tidegate_router::replicated::{BODY_BYTES_MAX, Name, Shelf, Version};
+use tidegate_router::internal::records::Row;
+use tidegate_router::replicated::{BODY_BYTES_MAX, Name, Object, Shelf, Version};
 
 /// A change rewrites only the pages of its records.
 const PAGES: u8 = 32;
@@ -89,13 +91,50 @@ impl Family {
     }
 
     /// Whether this node's copy has a record whose `kind/key` begins with `prefix`, or cannot be read just now. Blocking.
-    pub fn may_have(self, shelf: &dyn Shelf, tenant: TenantId, prefix: &str) -> bool {
-        Index::read(shelf, self, tenant).ok().is_none_or(|index| index.entries().any(|(name, _)| name.starts_with(prefix)))
+    pub fn may_have(self, documents: &Documents, tenant: TenantId, prefix: &str) -> bool {
+        if let Some(records) = documents.ordered().records() {
+            return records.outline(tenant, self.root_kind(), prefix.as_bytes()).ok().is_none_or(|found| !found.is_empty());
+        }
+        Index::read(&*documents.shelf(), self, tenant)
+            .ok()
+            .is_none_or(|index| index.entries().any(|(name, _)| name.starts_with(prefix)))
+    }
+
+    /// The rows of the record store that a tenant's root and pieces become. Those that cannot be read stay as they are.
+    pub fn convert(self, tenant: TenantId, objects: Vec<Object>) -> Vec<Row> {
+        let objects = Loose(objects.into_iter().map(|object| (object.name, object)).collect());
+        let row = |(name, entry): (&String, &Entry)| {
+            let body = entry.blob.packed(&objects, self, tenant)?;
+            Ok(Row { revision: entry.revision, ..Row::new(self.root_kind(), name.as_bytes(), Some(body)) })
+        };
+        Index::read(&objects, self, tenant).and_then(|index| index.entries().map(row).collect()).unwrap_or_else(|error| {
+            tracing::error!(%tenant, family = ?self, "stored records cannot be read, and are imported as they are: {error}");
+            objects.0.into_values().filter_map(Row::of_document).collect()
+        })
     }
 
     /// Reverses [`Self::piece_name`].
     pub fn piece_number(self, name: Name) -> Option<u32> {
         name.of.checked_sub(self.piece_name(name.tenant, 0).of)?.try_into().ok()
+    }
+}
+
+/// Where roots and pieces are read from.
+pub(super) trait Objects {
+    fn named(&self, names: &[Name]) -> Vec<Object>;
+}
+
+impl<S: Shelf + ?Sized> Objects for S {
+    fn named(&self, names: &[Name]) -> Vec<Object> {
+        self.read(names)
+    }
+}
+
+struct Loose(BTreeMap<Name, Object>);
+
+impl Objects for Loose {
+    fn named(&self, names: &[Name]) -> Vec<Object> {
+        names.iter().filter_map(|name| self.0.get(name).cloned()).collect()
     }
 }
 
@@ -114,23 +153,27 @@ impl Blob {
     }
 
     pub(super) fn read(&self, shelf: &dyn Shelf, family: Family, tenant: TenantId) -> io::Result<Vec<u8>> {
+        inflate(&self.packed(shelf, family, tenant)?)
+    }
+
+    fn packed(&self, shelf: &(impl Objects + ?Sized), family: Family, tenant: TenantId) -> io::Result<Vec<u8>> {
         let names: Vec<Name> = self.pieces.iter().map(|piece| family.piece_name(tenant, *piece)).collect();
-        let packed = shelf.read(&names).into_iter().map(|object| object.body).collect::<Vec<_>>().concat();
+        let packed = shelf.named(&names).into_iter().map(|object| object.body).collect::<Vec<_>>().concat();
         if blake3::hash(&packed).to_hex().as_str() != self.hash {
             return Err(io::Error::other(format!("the pieces {:?} are missing or damaged", self.pieces)));
         }
-        inflate(&packed)
+        Ok(packed)
     }
 }
 
 impl Index {
-    pub(super) fn read(shelf: &dyn Shelf, family: Family, tenant: TenantId) -> io::Result<Self> {
-        let Some(object) = shelf.read(&[family.root_name(tenant)]).pop() else { return Ok(Self::default()) };
+    pub(super) fn read(shelf: &(impl Objects + ?Sized), family: Family, tenant: TenantId) -> io::Result<Self> {
+        let Some(object) = shelf.named(&[family.root_name(tenant)]).pop() else { return Ok(Self::default()) };
         // A tenant that has left this shard leaves an empty root.
         let root: Root = if object.body.is_empty() { Root::default() } else { serde_json::from_slice(&object.body)? };
         let mut pages = BTreeMap::new();
         for (number, blob) in &root.pages {
-            pages.insert(*number, Arc::new(serde_json::from_slice::<Page>(&blob.read(shelf, family, tenant)?)?));
+            pages.insert(*number, Arc::new(serde_json::from_slice::<Page>(&inflate(&blob.packed(shelf, family, tenant)?)?)?));
         }
         Ok(Self { version: Some(object.version), root, pages })
     }

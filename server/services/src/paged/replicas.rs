@@ -3,10 +3,12 @@
 use super::store::Replicas;
 use crate::feature::{Context, KeepsTenant};
 use futures_util::{StreamExt, stream};
+use parking_lot::Mutex;
 use std::sync::Arc;
 use tidegate_handler::internal::{Error, Result, text};
 use tidegate_model::TenantId;
 use tidegate_router::cluster::Cluster;
+use tidegate_router::internal::records::{RecordError, RecordStore, Step};
 use tidegate_router::internal::{read_document_as_leader, write_document_as_leader};
 use tidegate_router::replicated::{Name, Object, Shelf};
 use tokio::runtime::Handle;
@@ -21,6 +23,9 @@ pub struct Deciding {
     cluster: Option<Cluster>,
     keeps: KeepsTenant,
     runtime: Handle,
+    records: RecordStore,
+    /// The term in which this node has all of the record store's batches.
+    taken_over: Mutex<Option<u64>>,
 }
 
 /// For a node that only reads its own copy, which may be a moment old.
@@ -31,7 +36,7 @@ pub fn no_leader() -> Error {
     Error::busy(text("The cluster is choosing a leader. Try again in a moment.", "集群正在选举主节点，请稍后重试。"))
 }
 
-fn not_confirmed() -> Error {
+pub(crate) fn not_confirmed() -> Error {
     Error::busy(text(
         "The change was not confirmed. Reload to see whether it was saved.",
         "此次修改未得到确认，请刷新查看是否已保存。",
@@ -46,6 +51,8 @@ impl Deciding {
             cluster: context.cells.first().cluster().cloned(),
             keeps: Arc::clone(&context.keeps),
             runtime: Handle::current(),
+            records: context.records(),
+            taken_over: Mutex::default(),
         })
     }
 }
@@ -80,6 +87,27 @@ impl Replicas for Deciding {
         // All are awaited: one that ended later could overwrite the next change.
         let done: Vec<bool> = self.runtime.block_on(writes.buffer_unordered(WRITES_AT_ONCE).collect());
         if done.contains(&false) { Err(not_confirmed()) } else { Ok(()) }
+    }
+
+    fn take_over(&self, term: u64) -> Result<()> {
+        if *self.taken_over.lock() != Some(term) {
+            self.runtime.block_on(self.records.take_over(term)).map_err(|_| no_leader())?;
+            *self.taken_over.lock() = Some(term);
+        }
+        Ok(())
+    }
+
+    fn commit(&self, term: u64, tenant: TenantId, steps: Vec<Step>) -> Result<u64> {
+        self.runtime.block_on(self.records.commit_as_leader(term, tenant, steps)).map_err(|error| match error {
+            RecordError::Conflict if self.term(tenant) == Ok(term) => Error::stale(),
+            RecordError::Conflict | RecordError::Unavailable => no_leader(),
+            RecordError::InDoubt | RecordError::Document(_) => {
+                tracing::warn!(%tenant, "records were not written: {error}");
+                // The next reading must know what became of it.
+                *self.taken_over.lock() = None;
+                not_confirmed()
+            }
+        })
     }
 }
 

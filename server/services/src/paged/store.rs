@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use tidegate_handler::internal::{Action, Change, Error, ErrorKind, Record, Result, Store, text};
 use tidegate_model::TenantId;
+use tidegate_router::internal::records::Step;
 use tidegate_router::replicated::{AT_ONCE, Name, Object, Shelf, Version};
 
 /// The nodes that keep the documents. Every method may block.
@@ -21,10 +22,20 @@ pub trait Replicas: Send + Sync {
 
     /// Writes on this node and on a majority. After an error, any node may have any of the objects.
     fn write(&self, term: u64, objects: Vec<Object>) -> Result<()>;
+
+    /// Gives this node all that earlier leaders wrote to the record store, and keeps them from writing more.
+    fn take_over(&self, _term: u64) -> Result<()> {
+        Ok(())
+    }
+
+    /// Commits a batch to the record store, and returns its revision.
+    fn commit(&self, _term: u64, _tenant: TenantId, _steps: Vec<Step>) -> Result<u64> {
+        Err(Error::forbidden())
+    }
 }
 
 /// A tenant's records. A node must have only one that writes them, since two would not wait for each other.
-pub struct TenantStore {
+pub(crate) struct PagedStore {
     family: Family,
     tenant: TenantId,
     shelf: Arc<dyn Shelf>,
@@ -37,35 +48,35 @@ pub struct TenantStore {
     writing: Mutex<Option<u32>>,
 }
 
-impl TenantStore {
+impl PagedStore {
     /// It has no limit.
-    pub fn new(family: Family, tenant: TenantId, shelf: Arc<dyn Shelf>, replicas: Arc<dyn Replicas>) -> Self {
+    pub(crate) fn new(family: Family, tenant: TenantId, shelf: Arc<dyn Shelf>, replicas: Arc<dyn Replicas>) -> Self {
         Self { family, tenant, shelf, replicas, limit: None, known: RwLock::default(), writing: Mutex::default() }
     }
 
     /// Refuses changes that grow the records past so many compressed bytes.
     #[must_use]
-    pub fn limited(self, bytes_max: u64, refusal: Error) -> Self {
+    pub(crate) fn limited(self, bytes_max: u64, refusal: Error) -> Self {
         Self { limit: Some((bytes_max, refusal)), ..self }
     }
 
     /// What the tenant stores, as far as it has been read.
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         self.known.read().as_ref().map_or(0, |(_, index)| index.bytes())
     }
 
     /// Drops the index from memory.
-    pub fn forget(&self) {
+    pub(crate) fn forget(&self) {
         *self.known.write() = None;
     }
 
     /// Whether nobody else has written since the index was read in this term.
-    pub fn is_unchanged(&self, term: u64) -> bool {
+    pub(crate) fn is_unchanged(&self, term: u64) -> bool {
         self.cached(term).is_some()
     }
 
     /// That of a record, or 0 if there is none.
-    pub fn revision(&self, kind: &str, key: &str) -> Result<u64> {
+    pub(crate) fn revision(&self, kind: &str, key: &str) -> Result<u64> {
         Ok(self.index()?.entry(&format!("{kind}/{key}")).map_or(0, |entry| entry.revision))
     }
 
@@ -95,14 +106,7 @@ impl TenantStore {
     }
 
     fn unreadable(&self, error: &std::io::Error) -> Error {
-        tracing::warn!(tenant = %self.tenant, family = ?self.family, "stored records cannot be read: {error}");
-        Error::new(
-            ErrorKind::Internal,
-            text(
-                "The stored data cannot be read on this node. If this lasts, restore the node from a backup.",
-                "本节点无法读取已保存的数据。如果持续出现，请从备份恢复节点。",
-            ),
-        )
+        unreadable(self.tenant, self.family, error)
     }
 
     /// Writes documents, and returns the version of the last.
@@ -152,7 +156,7 @@ impl TenantStore {
     }
 }
 
-impl Store for TenantStore {
+impl Store for PagedStore {
     fn get(&self, kind: &str, key: &str) -> Result<Option<Record>> {
         let mut index = self.index()?;
         loop {
@@ -182,9 +186,9 @@ impl Store for TenantStore {
     }
 }
 
-impl TenantStore {
+impl PagedStore {
     /// Commits, if this node's term is still the one in which the caller read what it changes.
-    pub fn commit_in(&self, read_in: Option<u64>, changes: Vec<Change>) -> Result<u64> {
+    pub(crate) fn commit_in(&self, read_in: Option<u64>, changes: Vec<Change>) -> Result<u64> {
         let mut generation = self.writing.lock();
         let term = self.replicas.term(self.tenant)?;
         if read_in.is_some_and(|read_in| read_in != term) {
@@ -209,6 +213,17 @@ impl TenantStore {
         self.empty(under, before.pieces().difference(&kept).copied());
         Ok(revision)
     }
+}
+
+pub(crate) fn unreadable(tenant: TenantId, family: Family, error: &std::io::Error) -> Error {
+    tracing::warn!(%tenant, ?family, "stored records cannot be read: {error}");
+    Error::new(
+        ErrorKind::Internal,
+        text(
+            "The stored data cannot be read on this node. If this lasts, restore the node from a backup.",
+            "本节点无法读取已保存的数据。如果持续出现，请从备份恢复节点。",
+        ),
+    )
 }
 
 type Bodies = Vec<(u32, Vec<u8>)>;

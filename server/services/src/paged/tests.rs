@@ -2,7 +2,7 @@
 
 use super::pieces::{Family, Index};
 use super::replicas::no_leader;
-use super::store::{Replicas, TenantStore};
+use super::store::{PagedStore, Replicas};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use tidegate_handler::internal::{Action, Change, Error, ErrorKind, Result, Store, text};
@@ -74,10 +74,10 @@ impl Replicas for Node {
 }
 
 /// A store that has read nothing yet.
-fn lead(node: &Arc<Node>, term: u64) -> TenantStore {
+fn lead(node: &Arc<Node>, term: u64) -> PagedStore {
     node.term.store(term, Relaxed);
     node.writes_left.store(u64::MAX, Relaxed);
-    TenantStore::new(FAMILY, TENANT, node.clone(), node.clone()).limited(BYTES_MAX, Error::limit(text("full", "已满")))
+    PagedStore::new(FAMILY, TENANT, node.clone(), node.clone()).limited(BYTES_MAX, Error::limit(text("full", "已满")))
 }
 
 fn change(key: &str, expected: u64, action: Action) -> Change {
@@ -88,7 +88,7 @@ fn put(key: &str, expected: u64, bytes: &[u8]) -> Change {
     change(key, expected, Action::Put(bytes.to_vec()))
 }
 
-fn read(store: &TenantStore, key: &str) -> Option<Vec<u8>> {
+fn read(store: &PagedStore, key: &str) -> Option<Vec<u8>> {
     store.get("note", key).expect("readable").map(|record| record.bytes.to_vec())
 }
 
@@ -108,7 +108,7 @@ fn large_records_are_read_back_and_their_pieces_used_again() {
     }
     assert_eq!(read(&lead(&node, 2), "a"), Some(noise(5, 150_000)));
     assert_eq!(node.owned(TENANT, 0).len(), 1 + 2 * (3 + 1), "the root, and twice a record and its page");
-    assert_eq!(TenantStore::new(FAMILY, TenantId(8), node.clone(), node.clone()).keys("note"), Ok(Vec::new()));
+    assert_eq!(PagedStore::new(FAMILY, TenantId(8), node.clone(), node.clone()).keys("note"), Ok(Vec::new()));
 
     let stale = store.commit(vec![put("b", 0, b"new"), change("a", revision - 1, Action::Check)]);
     assert_eq!((stale.map_err(|error| error.kind), store.keys("note")), (Err(ErrorKind::Stale), Ok(vec!["a".to_owned()])));

@@ -25,9 +25,12 @@ use std::collections::BTreeMap;
 use tidegate_history::internal::PartQuery;
 use tidegate_http::Problem;
 use tidegate_model::TenantId;
-use tidegate_people::internal::{Country, Customer, Details, Directory, EMAIL_BYTES_MAX, Error, Identity, Record, RecordState};
+use tidegate_people::internal::{Country, Customer, Derive, Details, Directory, EMAIL_BYTES_MAX, Error, Identity};
+use tidegate_people::internal::{Listing, Record, RecordState};
 use utoipa::ToSchema;
 
+/// The largest whole number that JSON holds exactly.
+const TIME_MAX_MS: u64 = (1 << 53) - 1;
 const BODY_BYTES_MAX: usize = 32 * 1_024;
 const NAME_BYTES_MAX: usize = 256;
 const NOTE_BYTES_MAX: usize = 4_096;
@@ -38,6 +41,7 @@ const ATTRIBUTES_MAX: usize = 16;
 const KEY_BYTES_MAX: usize = 64;
 const VALUE_BYTES_MAX: usize = 256;
 const PAGE_MAX: u64 = 200;
+const DERIVE: Derive = Derive { customer: idempotency::customer_of, threads: idempotency::threads_of };
 
 /// One person across channels.
 #[derive(Serialize, ToSchema)]
@@ -71,6 +75,18 @@ struct CustomerRecord {
     external_ids: Vec<String>,
     /// The customer ids and conversation ids under which the record was saved, if their number or address is not known.
     channel_ids: Vec<String>,
+    /// The numbers, addresses and ids that it had, and has no more.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    former: Vec<FormerIdentity>,
+}
+
+/// Its conversations of that time are still the customer's.
+#[derive(Serialize, ToSchema)]
+struct FormerIdentity {
+    identity: String,
+    since_ms: u64,
+    until_ms: u64,
 }
 
 /// A page of customers.
@@ -90,7 +106,7 @@ struct CustomerRef {
 
 impl Api {
     pub(super) fn directory(&self, tenant: TenantId) -> Result<Directory<'_>, Problem> {
-        self.people().directory(tenant, idempotency::customer_of).map_err(to_problem)
+        self.people().directory(tenant, DERIVE).map_err(to_problem)
     }
 }
 
@@ -106,7 +122,11 @@ fn kind(identity: &Identity) -> usize {
 
 fn view(directory: &Directory<'_>, customer: &Customer) -> CustomerView {
     let shown = |record: &Record| {
-        let Details { name, note, attributes, identities } = record.details().clone();
+        let Details { name, note, attributes, identities, .. } = record.details().clone();
+        let former = record.details().former();
+        let former = former
+            .map(|(own, time)| FormerIdentity { identity: own.text(), since_ms: *time.start(), until_ms: *time.end() })
+            .collect();
         let [phones, emails, external_ids, channel_ids] =
             [0, 1, 2, 3].map(|place| identities.iter().filter(|own| kind(own) == place).map(Identity::text).collect::<Vec<_>>());
         let state = match record.state() {
@@ -116,7 +136,7 @@ fn view(directory: &Directory<'_>, customer: &Customer) -> CustomerView {
             RecordState::Unreadable => "unreadable",
         };
         let (id, saved_at_ms) = (directory.id_of(record), record.saved_at_ms());
-        CustomerRecord { id, state, saved_at_ms, name, note, attributes, phones, emails, external_ids, channel_ids }
+        CustomerRecord { id, state, saved_at_ms, name, note, attributes, phones, emails, external_ids, channel_ids, former }
     };
     CustomerView {
         record: shown(&customer.records()[0]),
@@ -128,11 +148,11 @@ fn view(directory: &Directory<'_>, customer: &Customer) -> CustomerView {
 
 /// A page of saved customers for an export, and where the next one begins. A node without keys has none.
 pub(super) async fn exported(api: &Api, tenant: TenantId, before: u64, max: usize) -> Result<(Vec<Value>, Option<u64>), Problem> {
-    let directory = match api.people().directory(tenant, idempotency::customer_of) {
+    let directory = match api.people().directory(tenant, DERIVE) {
         Err(Error::NoKeys) => return Ok((Vec::new(), None)),
         directory => directory.map_err(to_problem)?,
     };
-    let (customers, next) = directory.list(before, max, |_| true, false).await.map_err(to_problem)?;
+    let (customers, next) = directory.list(Listing::Before(before), max, |_| true).await.map_err(to_problem)?;
     let mut rows = Vec::new();
     for customer in &customers {
         let ids = directory.customer_ids(customer, false).await.map_err(to_problem)?;
@@ -176,9 +196,8 @@ fn attributes(value: Value) -> Result<BTreeMap<String, String>, Problem> {
     })
 }
 
-/// What a body does to a record.
-fn read_edit(body: &[u8]) -> Result<impl FnOnce(&mut Details) + Send + use<>, Problem> {
-    let fields = Fields::read(body)?;
+/// What the rest of a body does to a record.
+fn read_edit(fields: Fields) -> Result<impl Fn(&mut Details) + Send + Sync + use<>, Problem> {
     let (name, note) = (fields.optional_text("name", 0..=NAME_BYTES_MAX)?, fields.optional_prose("note", 0..=NOTE_BYTES_MAX)?);
     let attributes = fields.any("attributes").ok().map(attributes).transpose()?;
     let country = fields.optional_text("country", 2..=2)?.map(|code| Country::of(&code)).transpose();
@@ -195,10 +214,10 @@ fn read_edit(body: &[u8]) -> Result<impl FnOnce(&mut Details) + Send + use<>, Pr
     ];
     fields.end()?;
     Ok(move |details: &mut Details| {
-        details.name = name.unwrap_or_else(|| details.name.clone());
-        details.note = note.unwrap_or_else(|| details.note.clone());
-        details.attributes = attributes.unwrap_or_else(|| details.attributes.clone());
-        for (place, list) in lists.into_iter().enumerate().filter_map(|(place, list)| Some((place, list?))) {
+        details.name = name.clone().unwrap_or_else(|| details.name.clone());
+        details.note = note.clone().unwrap_or_else(|| details.note.clone());
+        details.attributes = attributes.clone().unwrap_or_else(|| details.attributes.clone());
+        for (place, list) in lists.clone().into_iter().enumerate().filter_map(|(place, list)| Some((place, list?))) {
             details.identities.retain(|identity| kind(identity) != place);
             details.identities.extend(list);
         }
@@ -212,7 +231,8 @@ const LOOKUPS: [&str; 4] = ["phone", "email", "external_id", "conversation"];
 /// The identity that a list's parameters ask for.
 fn lookup(query: &Query<'_>) -> Result<Option<Identity>, Problem> {
     let country = query.value("country").map(Country::of).transpose().map_err(|rule| Problem::parameter("country", rule))?;
-    let mut given = LOOKUPS.into_iter().chain(["q", "blocked", "after"]).filter(|name| query.value(name).is_some());
+    let mut given =
+        LOOKUPS.into_iter().chain(["q", "blocked", "changed_since_ms", "after"]).filter(|name| query.value(name).is_some());
     let Some(name) = given.next().filter(|name| LOOKUPS.contains(name)) else { return Ok(None) };
     if let Some(other) = given.next() {
         return Err(Problem::parameter(other, format!("cannot be combined with `{name}`")));
@@ -229,15 +249,28 @@ fn lookup(query: &Query<'_>) -> Result<Option<Identity>, Problem> {
 }
 
 async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<CustomerPage>, Problem> {
-    let (tenant, query) = asked.read_at(&tenant, &[&LOOKUPS[..], &["country", "q", "blocked", "after", "max"]].concat())?;
+    let (tenant, query) =
+        asked.read_at(&tenant, &[&LOOKUPS[..], &["country", "q", "blocked", "changed_since_ms", "after", "max"]].concat())?;
     let (directory, max) = (asked.api.directory(tenant)?, query.integer("max", 1..=PAGE_MAX, 50)? as usize);
     let page = match lookup(&query)? {
         Some(identity) => directory.find(&identity).await.map(|found| (Vec::from_iter(found), None)),
         None => {
-            let (before, text) = (Some(query.after()?).filter(|after| *after > 0).unwrap_or(u64::MAX), query.text("q")?);
+            let after = Some(query.after()?).filter(|after| *after > 0);
+            let is_blocked = query.switch("blocked")?;
+            let listing = match query.value("changed_since_ms") {
+                Some(_) => {
+                    let since = Listing::changed_since(query.integer("changed_since_ms", 0..=TIME_MAX_MS, 0)?);
+                    after.map_or(since, Listing::ChangedAfter)
+                }
+                None if is_blocked => Listing::BlockedBefore(after.unwrap_or(u64::MAX)),
+                None => Listing::Before(after.unwrap_or(u64::MAX)),
+            };
+            let text = query.text("q")?;
             let text = text.as_deref().map(PartQuery::new);
-            let is_wanted = |customer: &Customer| text.as_ref().is_none_or(|text| text.matches(customer.texts()));
-            directory.list(before, max, is_wanted, query.switch("blocked")?).await
+            let is_wanted = |customer: &Customer| {
+                (customer.is_blocked() || !is_blocked) && text.as_ref().is_none_or(|text| text.matches(customer.texts()))
+            };
+            directory.list(listing, max, is_wanted).await
         }
     };
     let (found, next) = page.map_err(to_problem)?;
@@ -249,13 +282,15 @@ async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<CustomerP
 async fn create(Path(tenant): Path<String>, sent: Sent) -> Result<Response, Problem> {
     let (tenant, ready) = sent.json_at(&tenant, BODY_BYTES_MAX).await?;
     let (mut details, mut audited) = (Details::default(), Vec::new());
-    read_edit(&ready.body)?(&mut details);
+    read_edit(Fields::read(&ready.body)?)?(&mut details);
+    let path = format!("{}/customers", tenant.0);
+    let request = idempotency::key(&ready.headers, &ready.grant.name, &path)?.map(|key| key.batch(&ready.body));
     let act = async {
-        let id = ready.api.directory(tenant)?.create(details).await.map_err(to_problem)?;
+        let id = ready.api.directory(tenant)?.create(details, request).await.map_err(to_problem)?;
         audited.push(("records", id.clone()));
         Ok(Answer::of(StatusCode::CREATED, &CustomerRef { id }))
     };
-    let mut response = ready.once(&format!("{}/customers", tenant.0), act).await?;
+    let mut response = ready.once(&path, act).await?;
     response.extensions_mut().insert(Audited(audited));
     Ok(response)
 }
@@ -275,9 +310,13 @@ async fn read(Path(path): Path<(String, String)>, asked: Asked) -> Result<Respon
 
 async fn edit(Path((tenant, customer)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {
     let (tenant, ready) = sent.json_at(&tenant, BODY_BYTES_MAX).await?;
-    let (edit, condition, directory) = (read_edit(&ready.body)?, Condition::read(&ready.headers)?, ready.api.directory(tenant)?);
+    let fields = Fields::read(&ready.body)?;
+    let corrects = fields.flag("corrects_mistake")?.unwrap_or(false);
+    let edit = read_edit(fields)?;
+    let condition = Condition::read(&ready.headers)?;
+    let directory = ready.api.directory(tenant)?;
     let customer = find(&directory, tenant, &customer).await?;
-    answer(&directory, directory.edit(&customer, condition.0, edit).await)
+    answer(&directory, directory.edit(&customer, condition.0, corrects, edit).await)
 }
 
 async fn remove(Path(path): Path<(String, String)>, asked: Asked) -> Result<Response, Problem> {

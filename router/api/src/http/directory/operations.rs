@@ -17,9 +17,9 @@ fn country() -> RefOr<Schema> {
     shape::pattern("^[A-Z]{2}$")
 }
 
-fn details() -> RefOr<Schema> {
+fn details(more: &[(&'static str, bool, RefOr<Schema>)]) -> RefOr<Schema> {
     let list = |bytes| shape::list(shape::line(1, bytes), IDENTITIES_MAX);
-    shape::object(&[
+    let own = [
         ("name", false, shape::line(0, NAME_BYTES_MAX)),
         ("note", false, shape::prose(0, NOTE_BYTES_MAX)),
         ("attributes", false, shape::extensible(&[])),
@@ -27,7 +27,8 @@ fn details() -> RefOr<Schema> {
         ("country", false, country()),
         ("emails", false, list(EMAIL_BYTES_MAX)),
         ("external_ids", false, list(CUSTOMER_BYTES_MAX)),
-    ])
+    ];
+    shape::object(&[&own[..], more].concat())
 }
 
 fn paged(op: Op) -> Op {
@@ -51,6 +52,7 @@ fn reads() -> [Op; 3] {
         .query("conversation", shape::path_parameter("conversation").0, "One of the customer's conversations.")
         .query("q", shape::any_text(), "Part of a name, number, address or id.")
         .query("blocked", shape::switch(), "Only blocked customers.")
+        .query("changed_since_ms", shape::integer(0, super::TIME_MAX_MS), "Only those changed at or after this time, the oldest change first.")
         .answers::<CustomerPage>(200, "A page of customers, newest first.")
         .problems(&["bad-parameter"]);
     let one = get(CUSTOMER, super::read)
@@ -78,14 +80,17 @@ fn writes() -> [Op; 7] {
              `country`. `attributes` has up to {ATTRIBUTES_MAX} strings of up to {VALUE_BYTES_MAX} bytes."
         ))
         .keyed(false)
-        .reads("CreateCustomer", details())
+        .reads("CreateCustomer", details(&[]))
         .answers::<CustomerRef>(201, "The customer is saved.")
         .problems(&["identity-in-use"]);
     let edit = conditions::conditional(patch(CUSTOMER, super::edit))
         .audited("customer.edit")
         .named(TAG, "updateCustomer", "Change a customer")
-        .says("Each given field replaces the old one whole. The id or identity of a merged record changes that record.")
-        .reads("UpdateCustomer", details())
+        .says(
+            "Each given field replaces the old one whole. The id or identity of a merged record changes that record. A number, address \
+             or id that is taken away stays the customer's for the time that they had it, unless `corrects_mistake` says it never was.",
+        )
+        .reads("UpdateCustomer", details(&[("corrects_mistake", false, shape::switch())]))
         .answers::<CustomerView>(200, "The customer.")
         .problems(&["identity-in-use"]);
     let remove = delete(CUSTOMER, super::remove)

@@ -20,6 +20,7 @@ use tidegate_model::port::TranscriptItem;
 use tidegate_model::record::{Direction, Exit};
 use tidegate_model::{CustomerId, TenantId, Timestamp};
 use tidegate_node::node::TaskData;
+use tidegate_people::internal::Identity;
 use tidegate_store::auth::Permission;
 use utoipa::ToSchema;
 
@@ -276,7 +277,43 @@ async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<History
             wanted.customer = Some(customer_among(&asked.api, tenant, readings).await?);
         }
     }
-    page(&asked.api, tenant, wanted, context, asked.api.shows_attributes(&asked.headers), extras).await.map(Json)
+    let with_attributes = asked.api.shows_attributes(&asked.headers);
+    let by_sender = by_sender(&asked.api, tenant, &wanted).await?;
+    let max = wanted.max;
+    let found = page(&asked.api, tenant, wanted, context, with_attributes, extras).await?;
+    let Some(by_sender) = by_sender else { return Ok(Json(found)) };
+    let more = page(&asked.api, tenant, by_sender, Context::read(&asked.api, tenant).await?, with_attributes, extras).await?;
+    Ok(Json(found.joined(more, max)))
+}
+
+/// A search for a whole number also finds the messages from it, which do not contain it.
+async fn by_sender(api: &Api, tenant: TenantId, wanted: &Search) -> Result<Option<Search>, Problem> {
+    let number = wanted.text.as_deref().filter(|_| wanted.customer.is_none() && wanted.among.is_none()).and_then(|text| {
+        Identity::phone(&format!("+{}", text.trim_matches(['"', ' ']).trim_start_matches("tel:").trim_start_matches('+')), None)
+            .ok()
+    });
+    let (Some(number), Ok(directory)) = (number, api.directory(tenant)) else { return Ok(None) };
+    let mut search = wanted.clone();
+    search.text = None;
+    search.among = Some(directory.sources_of(&number).await.map_err(to_problem)?);
+    Ok(Some(search))
+}
+
+impl HistoryPage {
+    /// The newest `max` contacts of two pages that begin at the same place.
+    fn joined(mut self, other: Self, max: usize) -> Self {
+        let number = |id: &String| id.parse::<u64>().unwrap_or(0);
+        let mut next = [&self.next, &other.next].into_iter().flatten().map(number).max();
+        self.contacts.extend(other.contacts);
+        self.contacts.retain(|contact| Some(number(&contact.contact)) >= next);
+        self.contacts.sort_by_key(|contact| std::cmp::Reverse(number(&contact.contact)));
+        self.contacts.dedup_by(|one, other| one.contact == other.contact);
+        if self.contacts.len() > max {
+            self.contacts.truncate(max);
+            next = self.contacts.last().map(|last| number(&last.contact));
+        }
+        Self { next: next.map(|next| next.to_string()), ..self }
+    }
 }
 
 /// The reading of a customer's id that the history knows; any of them if it knows none.

@@ -157,6 +157,6 @@ async fn remove(Path((tenant, name)): Path<(String, String)>, asked: Asked) -> R
         let queue = asked.api.people().remove_queue(tenant, &name, condition.0, &grant.name).await.map_err(to_problem)?;
         Ok(Answer::of(StatusCode::OK, &warn_of_resources(&asked.api, tenant, queue).await))
     };
-    let claim = asked.api.answers(grant.tenant).claim(&asked.headers, &grant.name, &format!("{}/queues/{name}", tenant.0), &[])?;
+    let claim = asked.api.claim(&grant, &asked.headers, &format!("{}/queues/{name}", tenant.0), &[])?;
     once(&asked.api, &grant, claim, change).await
 }

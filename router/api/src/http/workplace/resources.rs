@@ -270,7 +270,12 @@ pub fn attach(api: &Api, service: Weak<impl ResourceService + 'static>) {
 }
 
 /// Writes or removes a document, here and on a majority of a cluster's nodes.
-pub async fn store_document<D: Document>(api: &Api, tenant: TenantId, key: &str, document: Option<D>) -> Result<(), Problem> {
+pub async fn store_document<D: Document + Clone>(
+    api: &Api,
+    tenant: TenantId,
+    key: &str,
+    document: Option<D>,
+) -> Result<(), Problem> {
     api.people().write_document(tenant, key, |_| Ok(document)).await.map_err(to_problem)
 }
 
@@ -505,7 +510,7 @@ async fn remove(Path((tenant, kind, name)): Named, asked: Asked) -> Result<Respo
     let (target, condition) = (target(&grant, tenant, kind, name)?, policy::condition(&asked.headers)?);
     let change = async { Ok(Answer::of(StatusCode::OK, &asked.api.resources()?.remove(&target, condition).await?)) };
     let path = format!("{}/resources/{}/{}", tenant.0, target.kind, target.name);
-    once(&asked.api, &grant, asked.api.answers(grant.tenant).claim(&asked.headers, &grant.name, &path, &[])?, change).await
+    once(&asked.api, &grant, asked.api.claim(&grant, &asked.headers, &path, &[])?, change).await
 }
 
 async fn test(Path((tenant, kind, name)): Named, sent: Sent) -> Result<Json<TestResult>, Problem> {

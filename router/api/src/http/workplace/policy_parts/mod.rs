@@ -129,6 +129,6 @@ async fn remove(kind: &'static Kind, Path((tenant, name)): Element, asked: Asked
         Ok(Answer::of(StatusCode::OK, &removed))
     };
     let path = format!("{}/{}/{name}", tenant.0, kind.actions[1]);
-    let claim = asked.api.answers(grant.tenant).claim(&asked.headers, &grant.name, &path, &[])?;
+    let claim = asked.api.claim(&grant, &asked.headers, &path, &[])?;
     once(&asked.api, &grant, claim, change).await
 }

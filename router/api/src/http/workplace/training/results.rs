@@ -31,7 +31,7 @@ pub(super) struct PracticeSummary {
 }
 
 /// A summary with its latest attempt.
-#[derive(Default, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Default, Serialize, Deserialize, ToSchema)]
 pub(super) struct PracticeResult {
     pub(super) summary: PracticeSummary,
     /// The attempt's id.

@@ -1,0 +1,102 @@
+//! A record of each erasure and each removed user or agent, so that a node that is restored from an older backup repeats it.
+
+use crate::administration::Administration;
+use crate::error::Error;
+use crate::users::NODE;
+use serde::{Deserialize, Serialize};
+use std::io;
+use tidegate_feature::internal::{RecordError, kinds};
+use tidegate_model::TenantId;
+use tidegate_store::internal::records::{BodyKey, Row, Step};
+
+/// What was removed, by the ids that it had then. Its serialised form is stored.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Removal {
+    /// A customer.
+    Erasure {
+        /// The ids by which features found their records.
+        customers: Vec<u64>,
+        /// Those whose keys were destroyed.
+        conversations: Vec<u128>,
+        /// Those of the directory.
+        records: Vec<u64>,
+        /// Whether open contacts were cancelled.
+        cancels: bool,
+    },
+    /// One membership of a login.
+    User {
+        /// In lower case.
+        login: String,
+        /// None for a user of all tenants.
+        tenant: Option<u32>,
+    },
+    /// An agent.
+    Agent {
+        /// Their seat.
+        seat: u64,
+        /// How many agents had been removed from it before.
+        removals: u32,
+    },
+}
+
+/// A removal that a restore has taken from a later copy.
+pub struct PendingRemoval {
+    /// Whose it is.
+    pub tenant: TenantId,
+    /// None if it was stored under another secret.
+    pub removal: Option<Removal>,
+    row: Row,
+}
+
+impl Administration {
+    /// Stores a removal that is complete. Before the record store there is no place for it.
+    pub async fn note_removal(&self, tenant: TenantId, removal: &Removal) {
+        let Some(store) = self.store().ok().filter(|store| store.records.records().is_some()) else { return };
+        let write = async {
+            let mut key = [0; 16];
+            getrandom::fill(&mut key).map_err(io::Error::other)?;
+            let body = BodyKey::new(&store.key, &key).lock(&serde_json::to_string(removal).map_err(io::Error::from)?)?;
+            store.records.commit(tenant, vec![Step::Write(Row::new(kinds::REMOVAL.number, key, Some(body)))]).await
+        };
+        if let Err(error) = write.await {
+            tracing::error!(%tenant, %error, "a removal is done but not recorded: repeat it after a restore from an earlier backup");
+        }
+    }
+
+    /// The same for a user. Shards tell each other of those.
+    pub(crate) async fn note_removed_user(&self, login: &str, tenant: Option<u32>) {
+        if self.other_shards().is_empty() {
+            self.note_removal(NODE, &Removal::User { login: login.to_owned(), tenant }).await;
+        }
+    }
+
+    /// Those that are still to be repeated.
+    pub fn pending_removals(&self) -> Result<Vec<PendingRemoval>, Error> {
+        let store = self.store()?;
+        let Some(records) = store.records.records() else { return Ok(Vec::new()) };
+        let mut pending = Vec::new();
+        for tenant in records.tenants_with(kinds::PENDING_REMOVAL.number) {
+            for row in records.by_key(tenant, kinds::PENDING_REMOVAL.number, &[], usize::MAX).map_err(RecordError::from)? {
+                let text = row.body.as_ref().and_then(|body| BodyKey::new(&store.key, &row.key).open(body));
+                pending.push(PendingRemoval { tenant, removal: text.and_then(|text| serde_json::from_str(&text).ok()), row });
+            }
+        }
+        Ok(pending)
+    }
+
+    /// Removes a user again, if the backup had them.
+    pub async fn repeat_user_removal(&self, login: &str, tenant: Option<u32>) -> Result<(), Error> {
+        match self.membership(login, tenant) {
+            Some(user) => self.delete_user(&user).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Keeps a removal that has been repeated as any other.
+    pub async fn finish_removal(&self, pending: PendingRemoval) -> Result<(), Error> {
+        let Row { kind, key, body, .. } = pending.row;
+        let steps = vec![Step::Write(Row::new(kind, key.clone(), None)), Step::Write(Row::new(kinds::REMOVAL.number, key, body))];
+        Ok(self.store()?.records.commit(pending.tenant, steps).await.map(drop)?)
+    }
+}

@@ -1,0 +1,106 @@
+//! One number or address is one customer at every provider: in the history, for a block, in a search and for an erasure.
+
+use super::Admin;
+use super::mock::{Mock, callback, site, sms, whatsapp};
+use crate::serve::configured::Site;
+use crate::support::mail::eventually;
+use crate::support::node::Node;
+use serde_json::{Value, json};
+
+const NUMBER: &str = "+12125550121";
+
+/// The accounts of the contacts that a request lists, once the history is current.
+#[track_caller]
+fn accounts(admin: Admin<'_>, path: &str) -> Vec<u64> {
+    let page = eventually(path, || Some(admin.ok("GET", path, &Value::Null)).filter(|page| page["current"] == true));
+    let account = |contact: &Value| contact["account"].to_string().trim_matches('"').parse().expect("an account");
+    let mut accounts: Vec<u64> = page["contacts"].as_array().expect("contacts").iter().map(account).collect();
+    accounts.sort_unstable();
+    accounts
+}
+
+/// An SMS on account 31 and a WhatsApp message on 32 from the number, and a stranger on 33 whose Telegram id has the same digits.
+async fn start() -> (Site, Node) {
+    let mock = Mock::start(|_, _| (200, json!({}))).await;
+    let names = ["twilio", "whatsapp", "telegram", "signed"];
+    let site = site(&(31..).zip(names).map(|(number, name)| mock.account(name, number)).collect::<String>());
+    let node = site.start();
+    sms(&node, NUMBER, "alphasms");
+    let message = json!({ "from": &NUMBER[1..], "id": "m", "text": { "body": "alphawa" } });
+    callback(&node, "whatsapp", "", &whatsapp("messages", &message).to_string());
+    let message = json!({ "message_id": 5, "chat": { "id": 12_125_550_121_u64, "type": "private" }, "text": "stranger" });
+    callback(&node, "telegram", "", &json!({ "update_id": 1, "message": message }).to_string());
+    eventually("three contacts", || (accounts(Admin(&node, Site::ADMIN), "history").len() == 3).then_some(()));
+    (site, node)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_saved_number_has_its_texts_and_a_block_stops_them() {
+    let (_site, node) = start().await;
+    let admin = Admin(&node, Site::ADMIN);
+    admin.ok("POST", "customers", &json!({ "phones": [NUMBER], "external_ids": ["a"] }));
+    for path in ["customers/a/contacts", "history?customer=%2B12125550121", "history?q=%2B1%20212%20555%200121"] {
+        assert_eq!(accounts(admin, path), [31, 32], "{path}");
+    }
+    admin.ok("PUT", "customers/a/block", &Value::Null);
+    sms(&node, NUMBER, "afterblock");
+    sms(&node, "+12125550199", "neighbour");
+    eventually("the next text", || (accounts(admin, "history?q=neighbour") == [31]).then_some(()));
+    assert!(accounts(admin, "history?q=afterblock").is_empty());
+
+    let erased = admin.ok("POST", "customers/a/erase", &json!({}));
+    assert_eq!(erased["removed"], json!({ "conversations": 2, "customer_records": 1, "campaign_rows": 0 }));
+    assert_eq!(erased["remaining"], json!({ "block": 1 }));
+    assert_eq!(["alphasms", "alphawa", "stranger"].map(|word| accounts(admin, &format!("history?q={word}")).len()), [0, 0, 1]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_unsaved_sender_is_erased_by_any_usual_spelling() {
+    for spelling in ["%2B12125550121", "tel:+12125550121", "%2B1%20(212)%20555-0121"] {
+        let (_site, node) = start().await;
+        let admin = Admin(&node, Site::ADMIN);
+        assert_eq!(
+            admin.ok("POST", &format!("customers/{spelling}/erase"), &json!({}))["removed"]["conversations"],
+            2,
+            "{spelling}"
+        );
+        assert_eq!(["alphasms", "alphawa", "stranger"].map(|word| accounts(admin, &format!("history?q={word}")).len()), [0, 0, 1]);
+    }
+}
+
+/// Its inputs have no customer id, like those that earlier releases stored for every provider.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_thread_that_is_named_after_an_address_is_that_customers() {
+    let (_site, node) = start().await;
+    let admin = Admin(&node, Site::ADMIN);
+    callback(&node, "signed", "", &json!({ "customer": "nora@customer.example", "text": "alphamail" }).to_string());
+    eventually("her message", || (accounts(admin, "history?customer=Nora@Customer.example") == [34]).then_some(()));
+    assert_eq!(admin.ok("POST", "customers/Nora@Customer.example/erase", &json!({}))["removed"]["conversations"], 1);
+    assert!(accounts(admin, "history?q=alphamail").is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_former_number_is_the_customers_for_the_time_that_they_had_it() {
+    let (_site, node) = start().await;
+    let admin = Admin(&node, Site::ADMIN);
+    let text = |number: &str, word: &str| {
+        sms(&node, number, word);
+        eventually(word, || (accounts(admin, &format!("history?q={word}")) == [31]).then_some(()));
+    };
+    let [hers, reused, mistyped] = ["+12125550131", "+12125550132", "+12125550133"];
+    admin.ok("POST", "customers", &json!({ "phones": [hers, reused, mistyped], "external_ids": ["pia"] }));
+    [(hers, "wordone"), (reused, "wordtwo"), (mistyped, "wordthree")].into_iter().for_each(|(number, word)| text(number, word));
+    admin.ok("PATCH", "customers/pia", &json!({ "phones": [hers, reused], "corrects_mistake": true }));
+    let edited = admin.ok("PATCH", "customers/pia", &json!({ "phones": [] }));
+    assert_eq!(
+        [&edited["former"][0]["identity"], &edited["former"][1]["identity"], &edited["former"][2]],
+        [&json!(hers), &json!(reused), &Value::Null]
+    );
+    assert_eq!(accounts(admin, "customers/pia/contacts"), [31, 31]);
+
+    text(reused, "wordfour");
+    let erased = admin.ok("POST", "customers/pia/erase", &json!({}));
+    assert_eq!((&erased["removed"]["conversations"], &erased["remaining"]), (&json!(1), &json!({ "uncertain": 1 })));
+    let found = ["wordone", "wordtwo", "wordthree", "wordfour"].map(|word| accounts(admin, &format!("history?q={word}")).len());
+    assert_eq!(found, [0, 1, 1, 1]);
+}
