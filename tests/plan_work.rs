@@ -132,6 +132,21 @@ fn after_a_holiday_that_nobody_listed_the_forecast_warns_and_its_band_reaches_th
 }
 
 #[test]
+fn the_doubt_after_a_holiday_reaches_the_staffing() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let agents = |earlier: u32| {
+        let days = jiff::civil::date(2026, 1, 5).series(jiff::Span::new().days(1)).take(56).enumerate();
+        let hours = days
+            .flat_map(|(at, date)| (9..17).map(move |hour| format!("{date} {hour}:00,{},300", if at < 42 { earlier } else { 20 })));
+        let forecast = dir.path().join("forecast.csv").display().to_string();
+        tidegate(["forecast", &written(&dir, "interval_start,offered,aht_s", hours), "--days", "1", "-o", &forecast]).ends(0, &[]);
+        answer("staff", &forecast, &[])["intervals"][3]["scheduled"].as_u64().expect("agents")
+    };
+    let [steady, after_a_dip] = [20, 60].map(agents);
+    assert!(after_a_dip >= steady + 2, "{after_a_dip} for {steady}");
+}
+
+#[test]
 fn a_log_of_arrivals_to_the_minute_keeps_its_times_beside_a_date_with_a_fraction() {
     let dir = tempfile::tempdir().expect("a directory");
     let file = dir.path().join("log.csv").display().to_string();

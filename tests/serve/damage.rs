@@ -118,7 +118,9 @@ async fn each_file(harm: fn(&Path), refused: &[&str]) {
     let files = run(Command::new("find").arg(&original).args(["-type", "f", "-printf", "%P\n"]));
     assert!(refused.iter().all(|path| files.lines().any(|file| file == *path)), "{files}");
     // One attachment stands for all three.
-    for path in files.lines().filter(|path| !path.starts_with("blobs/") || path.starts_with("blobs/54/")) {
+    let harmed = files.lines().filter(|path| !path.starts_with("blobs/") || path.starts_with("blobs/54/"));
+    // This node has no records, so their files have a test of their own.
+    for path in harmed.filter(|path| !path.starts_with("documents/records.sqlite")) {
         println!("{path}");
         fs::remove_dir_all(&site.data).expect("removed");
         run(Command::new("cp").args(["-r", "--sparse=always"]).arg(&original).arg(&site.data));
@@ -166,6 +168,37 @@ async fn a_damaged_file_is_named_or_not_needed() {
     let refused =
         ["keys/wrap.key", "token.key", "tokens.json", "wal-00000001.seg", "webhooks/00000001.sub", "webhooks/00000001.dead"];
     each_file(damage, &refused).await;
+}
+
+#[test]
+fn a_lost_or_damaged_record_is_named() {
+    use crate::serve::configured::Site;
+    use crate::serve::workplace::{ask, ok};
+    const TEXT: &[u8] = b"Your parcel is on its way";
+    for (file, is_deleted) in
+        [("records.sqlite", true), ("records.sqlite", false), ("records.sqlite-wal", true), ("records.sqlite-wal", false)]
+    {
+        let site = Site::new();
+        let node = site.start();
+        // The first write empties the write-ahead log.
+        ok(&node, Site::ADMIN, "PUT", "~/replies/first", json!({ "title": "First", "text": "Hello" }));
+        ok(&node, Site::ADMIN, "PUT", "~/replies/parcel", json!({ "title": "Parcel", "text": String::from_utf8_lossy(TEXT) }));
+        node.kill();
+        let path = site.path("data/documents").join(file);
+        if file == "records.sqlite" {
+            rusqlite::Connection::open(&path)
+                .and_then(|db| db.execute_batch("PRAGMA wal_checkpoint(TRUNCATE)"))
+                .expect("a checkpoint");
+        }
+        let mut bytes = fs::read(&path).expect("read");
+        let at = bytes.windows(TEXT.len()).position(|window| window == TEXT).expect("the reply");
+        bytes[at] = b'T';
+        if is_deleted { fs::remove_file(&path) } else { fs::write(&path, bytes) }.expect("harmed");
+        let node = site.start();
+        let replies = ask(&node, Site::ADMIN, "GET", "~/replies", Value::Null).text;
+        assert!(!replies.contains("our parcel"), "{file}: {replies}");
+        node.says("records.sqlite");
+    }
 }
 
 #[test]

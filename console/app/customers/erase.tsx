@@ -27,6 +27,7 @@ function Result({ erasure }: { erasure: Schemas["Erasure"] }): VNode {
       <p>{t("erased-count", { count: erasure.conversations.length })}</p>
       <Remaining lead={t("erased-linked")} conversations={erasure.linked} />
       <Remaining lead={t("erased-wrote-in")} conversations={erasure.wrote_in} />
+      <Remaining lead={t("erased-uncertain")} conversations={erasure.uncertain} />
       {!erasure.wrote_in_complete && <Notice>{t("erased-incomplete")}</Notice>}
       <div class="row actions"><Button kind="primary" id="erased-done" autofocus onClick={leave}>{t("close")}</Button></div>
     </Dialog>

@@ -69,6 +69,9 @@ impl Cluster {
                 let (voting, members) = (self.voting(), (&status.voters[..], &status.learners[..]));
                 match next(&voting, members, &peers, own, &mut seen) {
                     Step::Wait => next_gateway(&self.inner.nodes.load(), &voting, members, &peers),
+                    Step::Voters(next) if !self.records_have_voters(next.iter().filter(|node| !status.voters.contains(node))) => {
+                        Step::Wait
+                    }
                     step => step,
                 }
             };

@@ -131,13 +131,21 @@ pub fn index_backlog(history: &History, tenants: &[TenantId]) -> Result<u64, Err
 /// Who sent the customer's first e-mail among a contact's items, or else to whom an agent's first went, unless it is erased or has
 /// expired. Blocking.
 pub fn first_sender(history: &History, tenant: TenantId, items: &[TranscriptItem]) -> Option<String> {
+    history.shared.host.mail_sender(tenant, first_mail(items)?)
+}
+
+/// The same person's address. Blocking.
+pub fn first_address(history: &History, tenant: TenantId, items: &[TranscriptItem]) -> Option<String> {
+    history.shared.host.mail_address(tenant, first_mail(items)?)
+}
+
+fn first_mail(items: &[TranscriptItem]) -> Option<&TranscriptItem> {
     let is_letter = |pair: &&[TranscriptItem]| matches!(pair[0].item, Item::Mail { .. }) && pair[1].item == Item::FromCustomer;
     let is_sent = |pair: &&[TranscriptItem]| {
         matches!(pair[0].item, Item::Mail { seat, .. } if !seat.is_none()) && matches!(pair[1].item, Item::FromSeat { .. })
     };
     let pair = items.windows(2).find(is_letter).or_else(|| items.windows(2).find(is_sent));
-    let pair = pair.filter(|pair| !pair.iter().any(TranscriptItem::is_erased))?;
-    history.shared.host.mail_sender(tenant, &pair[0])
+    pair.filter(|pair| !pair.iter().any(TranscriptItem::is_erased))?.first()
 }
 
 fn values_of(json: &Json) -> String {

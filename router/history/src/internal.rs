@@ -1,7 +1,7 @@
 //! Shared with other Tidegate crates only; not covered by the compatibility promise.
 
 pub use crate::calls::{CallKey, CallSearch, PastCall, list_calls};
-pub use crate::index::{first_sender, index_backlog, tenants_to_index};
+pub use crate::index::{first_address, first_sender, index_backlog, tenants_to_index};
 pub use crate::migrate::{Migration, MigrationError, migrate};
 pub use crate::planning::{
     AgentPeriod, Demand, FinishedStay, agent_periods, complete_since, demand, finished_stays, in_use_since, recent_stays,

@@ -212,6 +212,12 @@ pub trait Host: Send + Sync + 'static {
         None
     }
 
+    /// The address alone.
+    fn mail_address(&self, tenant: TenantId, item: &tidegate_model::port::TranscriptItem) -> Option<String> {
+        let _ = (tenant, item);
+        None
+    }
+
     /// What is searched of the stored e-mail that an [`Item::Mail`] names, and the customer ids of its senders; none if it cannot be
     /// read just now. For a note of the e-mail channel, the ids of the addresses that it names.
     fn mail_text(

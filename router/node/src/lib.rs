@@ -111,9 +111,21 @@ pub mod internal {
         tenant: TenantId,
         (conversation, contact): (tidegate_model::ConversationId, tidegate_model::ContactId),
         n: u32,
-    ) -> crate::node::TaskData {
+    ) -> WithOwnId {
         node.task_data_from(tenant, conversation, contact, n).await
     }
+
+    /// A contact's newest data. With `reference`, data that has another one counts as none.
+    pub async fn task_with_own_id(
+        node: &crate::node::NodeHandle,
+        tenant: TenantId,
+        contact: (tidegate_model::ConversationId, tidegate_model::ContactId),
+        reference: Option<&str>,
+    ) -> WithOwnId {
+        node.task_with_own_id(tenant, contact, reference).await
+    }
+
+    pub use crate::node::tasks::{WithOwnId, body_with_own_id, own_id_in};
 
     pub use crate::actors::dispatch::Outputs;
     pub use crate::node::growth::grow_tenant;

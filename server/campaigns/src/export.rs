@@ -7,7 +7,7 @@ use super::row::{Outcome, Row, word};
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use tidegate_exchange::internal::workbook::{self, Cell, Sheet};
-use tidegate_model::spreadsheet::guarded;
+use tidegate_model::internal::spreadsheet::guarded_text;
 
 /// A workbook is built in memory.
 const XLSX_CELLS_MAX: usize = 3_000_000;
@@ -72,7 +72,7 @@ pub(super) fn export(name: &str, rows: &[&Row], format: Format) -> Result<File> 
             // Excel reads UTF-8 only after a byte order mark.
             let mut writer = csv::Writer::from_writer(Vec::from("\u{feff}"));
             for line in [head].into_iter().chain(rows.iter().map(cells)) {
-                writer.write_record(line.iter().map(|cell| guarded(cell).into_owned())).map_err(Error::internal)?;
+                writer.write_record(line.iter().map(|cell| guarded_text(cell).into_owned())).map_err(Error::internal)?;
             }
             let bytes = writer.into_inner().map_err(Error::internal)?;
             Ok(File { name: format!("{name}.csv"), media_type: "text/csv; charset=utf-8", bytes })

@@ -9,7 +9,7 @@ use serde::Serialize;
 use std::io::Cursor;
 use tidegate_exchange::internal::{apply_formats, displayed, header, multiline_fields, skipped_lines};
 use tidegate_exchange::table::{DateOrder, Options, Row, Source};
-use tidegate_model::spreadsheet::unguarded;
+use tidegate_model::internal::spreadsheet::unguarded_text;
 use utoipa::ToSchema;
 
 const COLUMNS_MAX: usize = 200;
@@ -181,7 +181,7 @@ impl Reading {
         let values = |at: usize| sample.iter().filter_map(move |row| row.get(at)).filter(|value| !value.is_empty());
         let mut columns: Vec<Column> = Vec::new();
         for at in 0..COLUMNS_MAX {
-            let written = names.get(at).map_or("", |name| unguarded(name)).split_whitespace().collect::<Vec<_>>().join(" ");
+            let written = names.get(at).map_or("", |name| unguarded_text(name)).split_whitespace().collect::<Vec<_>>().join(" ");
             if written.is_empty() && values(at).next().is_none() {
                 continue;
             }
@@ -243,7 +243,7 @@ impl Reading {
     fn row<'a>(&self, columns: &[Column], cell: impl Fn(&Column) -> Result<Option<&'a str>, Text>) -> Result<NewRow, Text> {
         let (mut row, mut consent, mut fault) = (NewRow::default(), ConsentCells::default(), None);
         for column in columns {
-            let value = cell(column).and_then(|value| value.map(|value| column.checked(unguarded(value))).transpose());
+            let value = cell(column).and_then(|value| value.map(|value| column.checked(unguarded_text(value))).transpose());
             let Ok(value) = value.map_err(|found| _ = fault.get_or_insert(found)) else { continue };
             let filled = value.filter(|value| !EMPTY.iter().any(|empty| empty.eq_ignore_ascii_case(value)));
             if column.role != Role::Address {

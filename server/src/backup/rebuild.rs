@@ -4,6 +4,8 @@ use super::{epoch, log_of, refuse_unfinished};
 use anyhow::{Context, ensure};
 use std::path::Path;
 use tidegate_journal::RealDisk;
+use tidegate_router::documents;
+use tidegate_router::internal::records::RECORD_LOG;
 
 /// Makes a stopped node the only voter of its cluster. `entropy` tells the new cluster from the former one.
 pub fn rebuild(dir: &Path, entropy: u64) -> anyhow::Result<()> {
@@ -13,6 +15,11 @@ pub fn rebuild(dir: &Path, entropy: u64) -> anyhow::Result<()> {
     // The lock refuses a running node.
     let disk = RealDisk::open(&path).with_context(|| format!("{} cannot be used", path.display()))?;
     tidegate_replica::refound(disk.clone(), entropy).context("the cluster cannot be rebuilt from this node")?;
+    // Its records then begin a new log too.
+    let records = dir.join(documents::DIRECTORY).join(RECORD_LOG);
+    if records.exists() {
+        std::fs::remove_dir_all(&records).with_context(|| format!("{} cannot be removed", records.display()))?;
+    }
     // The lost nodes may have acknowledged more than this one has, as after a backup.
     let mark = dir.join(epoch::RESTORED);
     tidegate_router::files::replace(&mark, 0o600, b"").with_context(|| format!("{} cannot be written", mark.display()))

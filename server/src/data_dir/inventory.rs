@@ -19,6 +19,7 @@ use tidegate_feature::internal::kinds::{self, Loss};
 use tidegate_feature::internal::{Job, JobRunner, blocking};
 use tidegate_router::documents::{self, Documents};
 use tidegate_router::internal::is_file_of_deleted_tenant;
+use tidegate_router::internal::records::RECORD_FILE;
 use tidegate_router::{audit, files};
 
 /// The list, in the data directory.
@@ -68,7 +69,9 @@ impl Inventory {
                 for entry in fs::read_dir(dir.join(&path))? {
                     let entry = entry?;
                     let file = entry.file_name().to_string_lossy().into_owned();
-                    if file != "lock" && !file.ends_with(".new") {
+                    // SQLite removes its own files when it is closed. The record store notices their loss.
+                    let is_beside_records = file != RECORD_FILE && file.starts_with(RECORD_FILE);
+                    if file != "lock" && !file.ends_with(".new") && !is_beside_records {
                         // The audit's chain cannot see its own end cut off.
                         let length = if file.ends_with(".ndjson") { entry.metadata()?.len() } else { 0 };
                         files.insert(format!("{path}{file}"), length);

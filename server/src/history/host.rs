@@ -37,6 +37,17 @@ pub(super) struct NodeHost {
 }
 
 impl NodeHost {
+    /// The name and address of an e-mail's sender, or of its first recipient if an agent sent it.
+    fn mail_party(&self, tenant: TenantId, item: &TranscriptItem) -> Option<(String, String)> {
+        let blobs = self.blobs.get()?.upgrade()?;
+        let hash = item.file()?.hash;
+        let raw = self.wait(async move { indexing::read_mail(&*blobs, tenant, hash).await })??;
+        let message = tidegate_email::Message::of_header(&raw);
+        let is_sent = matches!(item.item, tidegate_model::output::Item::Mail { seat, .. } if !seat.is_none());
+        let who = if is_sent { message.to.into_iter().next() } else { message.from };
+        who.map(|who| (who.name, who.address))
+    }
+
     pub fn new() -> Self {
         Self {
             joined: RwLock::default(),
@@ -108,12 +119,11 @@ impl Host for NodeHost {
     }
 
     fn mail_sender(&self, tenant: TenantId, item: &TranscriptItem) -> Option<String> {
-        let (blobs, hash) = (self.blobs.get()?.upgrade()?, item.file()?.hash);
-        let raw = self.wait(async move { indexing::read_mail(&*blobs, tenant, hash).await })??;
-        let message = tidegate_email::Message::of_header(&raw);
-        let is_sent = matches!(item.item, tidegate_model::output::Item::Mail { seat, .. } if !seat.is_none());
-        let who = if is_sent { message.to.into_iter().next() } else { message.from };
-        who.map(|who| if who.name.is_empty() { who.address } else { who.name })
+        self.mail_party(tenant, item).map(|(name, address)| if name.is_empty() { address } else { name })
+    }
+
+    fn mail_address(&self, tenant: TenantId, item: &TranscriptItem) -> Option<String> {
+        self.mail_party(tenant, item).map(|(_, address)| address)
     }
 
     fn fetch_copy(&self, cell: CellId, seq: Seq, since: Timestamp, to: &Path) -> PeerCopy {

@@ -68,10 +68,15 @@ impl Trend {
 
     /// The relative variance that it adds to a day ahead: growth may stop or double, and an unsettled level may go back.
     pub(super) fn variance(&self, day: DayNumber) -> f64 {
+        libm::pow(0.5 * libm::log(self.factor(day)), 2.0) + self.unsettled_variance()
+    }
+
+    /// The part of that which every day has.
+    pub fn unsettled_variance(&self) -> f64 {
         let size = self.unsettled.unwrap_or(1.0);
         // The day's factor is a Gamma, whose 95 % quantile lies about 1.7 deviations above its mean, up to a deviation of 3.
         let back = if size < 1.0 { ((1.0 / size - 1.0) / 1.6).min(3.0) } else { 0.5 * libm::log(size) };
-        libm::pow(0.5 * libm::log(self.factor(day)), 2.0) + back * back
+        back * back
     }
 
     /// Whether it changes any day.

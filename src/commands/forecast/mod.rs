@@ -180,7 +180,7 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
         sample_days(path, &forecasts)?;
     }
     if let (None, Some(path)) = (&args.scenario, &args.output) {
-        write_intervals(path, args, &forecasts, &past.describe(args.chat)?, first, lang)?;
+        write_intervals(path, args, &forecasts, &past.describe(args.chat)?, &events, first, lang)?;
     }
     if let (Some(from), Some(to), Some(scenario)) = (&args.scenario, &args.output, &mut scenario) {
         put(from, scenario.base_mut(), &forecasts, args.keep_aht, lang)?;
@@ -325,6 +325,7 @@ fn write_intervals(
     args: &Forecast,
     forecasts: &[Forecasted<'_>],
     described: &Descriptions,
+    events: &Events,
     first: DayNumber,
     lang: Lang,
 ) -> Result<(), Failure> {
@@ -340,7 +341,7 @@ fn write_intervals(
     }
     let beside = Beside::new(path)?;
     let failed = || format!("{} cannot be written", path.display());
-    let queues: Vec<Volumes> = forecasts.iter().map(|forecast| Volumes::of(forecast, described)).collect();
+    let queues: Vec<Volumes> = forecasts.iter().map(|forecast| Volumes::of(forecast, described, events)).collect();
     forecast_csv(&queues, first, beside.create()?).with_context(failed)?;
     beside.take_place()
 }

@@ -75,7 +75,9 @@ pub fn read(client: &Client, args: &Forecast, lang: Lang) -> Result<Past, Failur
     }
     let (mut source, mut history) = (Source::new(Cursor::new(file), &client.at), History::default());
     let reading = Reading { zone: args.read.zone.clone(), ..Reading::default() };
-    let read = tidegate_exchange::intervals::read(&mut source, &reading, &Options::default(), &mut history);
+    let mut options = Options::default();
+    options.only_workload = is_for_staffing;
+    let read = tidegate_exchange::intervals::read(&mut source, &reading, &options, &mut history);
     match read.map_err(|error| told(error, lang))?.0.faults.first.first() {
         Some(fault) => Err(Failure::Input(anyhow!("{}", fault.told(lang.language())))),
         None if is_for_staffing => {

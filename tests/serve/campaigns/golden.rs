@@ -70,6 +70,11 @@ async fn read(archive: &Path) {
     let mut site = extract(archive, 1).await;
     let trunk = Trunk::new();
     let api = serve(&mut site, &trunk).await;
+    // The list's limit is no stored data, and has grown since release 0.3.
+    let mut responses: Value =
+        serde_json::from_slice(&std::fs::read(site.dir().join("responses.json")).expect("read")).expect("JSON");
+    responses["/v1/tenants/1/do-not-call"]["limit"] = json!(10_000_000);
+    write(&site, "responses.json", &responses.to_string());
     compare_responses(&site).await;
     assert_eq!([number(2), "wei@example.com".into(), number(9)].map(|address| api.is_listed(&address)), [true, true, false]);
     assert_eq!(results(&api, CUT_OFF), ["lost"]);

@@ -158,6 +158,20 @@ fn lists_are_read_as_people_save_them() {
 }
 
 #[test]
+fn postcodes_and_order_numbers_stay_text_through_an_export_and_an_import() {
+    let site = site_with(LINE);
+    let node = site.start();
+    let api = Client::of(&node);
+    let [first, second] = ["May", "June"].map(|name| api.create(settings(name), json!([])));
+    upload(&api, &format!("{first}/import"), "phone,zip,order\n+12125550177,02138,123456789012345678\n+12125550123,00501,1E5\n");
+    let export = api.ask("GET", &format!("{first}/export"), Value::Null).text;
+    assert!(export.contains(",'123456789012345678,'02138") && export.contains(",'1E5,'00501"), "{export}");
+    upload(&api, &format!("{second}/import"), export);
+    let zips = |campaign: &str| each(&each(&json!(api.rows(campaign)), "attributes"), "zip");
+    assert_eq!([zips(&first), zips(&second)], [json!(["02138", "00501"]), json!(["02138", "00501"])]);
+}
+
+#[test]
 fn a_list_keeps_its_formats_its_lines_and_its_refusals() {
     let site = site_with(LINE);
     let node = site.start();

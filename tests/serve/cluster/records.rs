@@ -87,6 +87,9 @@ fn of_two_conditional_writes_at_two_nodes_exactly_one_succeeds() {
     let stand = Stand::new();
     let id = text(&insist(|| stand.ask(0, "POST", CUSTOMERS, &customer("wei"))).json()["id"]);
     let path = format!("~/customers/{id}");
+    for at in [1, 2] {
+        insist(|| stand.ask(at, "POST", CUSTOMERS, &customer(&format!("started{at}"))));
+    }
     let race = |request: &(dyn Fn(usize) -> u16 + Sync)| {
         let mut statuses =
             std::thread::scope(|scope| [1, 2].map(|at| scope.spawn(move || request(at))).map(|it| it.join().expect("sent")));

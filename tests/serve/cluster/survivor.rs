@@ -3,6 +3,7 @@
 use super::stand::Stand;
 use crate::serve::talk::{page_items, soon, told};
 use crate::support::run::tidegate;
+use crate::support::sip::until;
 use tidegate_channels::client::{Begin, WebClient};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -10,6 +11,13 @@ async fn a_cluster_is_rebuilt_from_its_last_node() {
     let mut stand = Stand::new();
     stand.leader();
     assert_eq!(stand.ask(0, "POST", "/v1/cells/1/lead", &serde_json::json!({})).status, 200);
+    let save = |stand: &Stand, id: &str| {
+        let body = serde_json::json!({ "external_ids": [id] });
+        until("a majority", || {
+            Some(stand.ask(stand.leader(), "POST", "/v1/tenants/1/customers", &body).status).filter(|it| *it != 503)
+        })
+    };
+    assert_eq!(save(&stand, "before"), 201);
     let mut page = stand.node(2).customer().await;
     soon("begin", page.begin(&Begin::default())).await;
     let last = soon("a message", page.send_text("kept")).await.n;
@@ -46,6 +54,7 @@ async fn a_cluster_is_rebuilt_from_its_last_node() {
     let mut again = WebClient::connect(&stand.node(stand.leader()).base(), page.token(), 0).await.expect("a page");
     assert_eq!(told(&page_items(&mut again, last).await).pop().map(|(.., text)| text), Some("kept"));
     soon("a message", again.send_text("more")).await;
+    assert_eq!(["before", "after"].map(|id| save(&stand, id)), [409, 201]);
 }
 
 #[test]

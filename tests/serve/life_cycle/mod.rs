@@ -22,7 +22,7 @@ const SOURCE: &str = "s1a";
 const TARGET: &str = "s2a";
 
 /// The kinds that take no marker, each with the reason why it holds no free text.
-const WITHOUT_TEXT: [(Kind, &str); 14] = [
+const WITHOUT_TEXT: [(Kind, &str); 16] = [
     (kinds::DESK_EPOCH, "a random number"),
     (kinds::CUSTOMER_BLOCK, "an empty record under a keyed hash"),
     (kinds::RESOURCE_NUMBERS, "numbers, and the names of inboxes"),
@@ -37,6 +37,8 @@ const WITHOUT_TEXT: [(Kind, &str); 14] = [
     (kinds::CARD_SAMPLE, "the ids of contacts and cards, and verdicts"),
     (kinds::DO_NOT_CALL, "a source and a time under a keyed hash"),
     (kinds::RESPONSE, "encrypted under the caller's own key, which is stored nowhere"),
+    (kinds::REMOVAL, "ids or a login, encrypted under the node's secret"),
+    (kinds::PENDING_REMOVAL, "the same, until the first start after a restore"),
 ];
 
 /// A text that was stored once.
@@ -138,8 +140,9 @@ impl Scene {
         self.expect_gone("the erasure", |marker| marker.customer == Some(customer) && marker.kind.on_erase == OnErase::Removed);
         for ((kind, before), (_, after)) in before.into_iter().zip(self.counts(SOURCE)) {
             let is_removed = kind.on_erase == OnErase::Removed && kind.layout == Layout::Document;
-            // One of two customers is left.
-            assert_eq!(after, if is_removed { before / 2 } else { before }, "documents of {} after the erasure", kind.name);
+            // One of two customers is left, and the erasure itself is recorded.
+            let expected = if is_removed { before / 2 } else { before + usize::from(kind.number == kinds::REMOVAL.number) };
+            assert_eq!(after, expected, "documents of {} after the erasure", kind.name);
         }
     }
 

@@ -3,6 +3,9 @@
 use super::Admin;
 use super::mock::{Mock, callback, site, sms, whatsapp};
 use crate::serve::configured::Site;
+use crate::serve::resources::with_header;
+use crate::serve::tenancy::Stream;
+use crate::serve::workplace::text;
 use crate::support::mail::eventually;
 use crate::support::node::Node;
 use serde_json::{Value, json};
@@ -103,4 +106,50 @@ async fn a_former_number_is_the_customers_for_the_time_that_they_had_it() {
     assert_eq!((&erased["removed"]["conversations"], &erased["remaining"]), (&json!(1), &json!({ "uncertain": 1 })));
     let found = ["wordone", "wordtwo", "wordthree", "wordfour"].map(|word| accounts(admin, &format!("history?q={word}")).len());
     assert_eq!(found, [0, 1, 1, 1]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn whoever_has_written_is_listed_once_and_named_in_the_export() {
+    let (_site, node) = start().await;
+    let admin = Admin(&node, Site::ADMIN);
+    admin.ok("POST", "customers", &json!({ "name": "Saved", "phones": ["+12125550140"] }));
+    sms(&node, "+12125550140", "saved");
+    let task = json!({ "account": 1, "customer": "own-id-55", "attributes": { "step": 1 } });
+    let send =
+        |method, path: &str, body| with_header(&node, Site::ADMIN, (method, path), &format!("idempotency-key: {method}"), body);
+    let contact = format!("contacts/{}", text(&send("POST", "~/contacts", task).json()["contact"]));
+    assert_eq!(send("PATCH", &format!("~/{contact}"), json!({ "attributes": { "step": 2 } })).status, 200);
+    assert_eq!(admin.ok("GET", &contact, &Value::Null)["external_id"], "own-id-55");
+
+    let listed = |query: &str| {
+        let mut all = Vec::new();
+        let mut after = String::new();
+        loop {
+            let page = admin.ok("GET", &format!("customers?max=1{query}{after}"), &Value::Null);
+            let known_as = |one: &Value| {
+                [&one["phones"][0], &one["external_ids"][0], &one["name"]].into_iter().find(|it| it.is_string()).map(text)
+            };
+            all.extend(page["customers"].as_array().expect("customers").iter().flat_map(known_as));
+            let Some(next) = page["next"].as_str() else { return all };
+            after = format!("&after={next}");
+        }
+    };
+    assert_eq!(listed(""), ["+12125550140"]);
+    assert_eq!(listed("&scope=all"), ["+12125550140", "own-id-55", "12125550121", NUMBER]);
+    assert_eq!(listed("&scope=all&q=own-id"), ["own-id-55"]);
+
+    let export =
+        eventually("an export", || Some(Stream::open(&node, Site::ADMIN, "tenants/1/export")).filter(|it| it.status == 200)).rest();
+    let lines = export.lines().filter(|line| line.starts_with('{')).map(|line| serde_json::from_str::<Value>(line).expect("JSON"));
+    let named: Vec<Value> = lines.filter(|line| line["type"] == "conversation").map(|mut line| line["customer"].take()).collect();
+    let count =
+        |field: &str, value: &str| named.iter().filter(|customer| customer.pointer(field).is_some_and(|it| it == value)).count();
+    assert_eq!(
+        [count("/phone", NUMBER), count("/external_id", "own-id-55"), count("/verified/channel", "telegram")],
+        [2, 1, 1],
+        "{named:?}"
+    );
+
+    admin.ok("POST", "customers/%2B12125550121/erase", &json!({}));
+    assert_eq!(listed("&scope=all"), ["+12125550140", "own-id-55", "12125550121"]);
 }

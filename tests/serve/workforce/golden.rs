@@ -60,6 +60,7 @@ fn record(archive: &Path) {
 fn read_back(archive: &Path) {
     let stand = Stand::without_past();
     stand.node.kill();
+    fs::remove_dir_all(stand.site.path("data/documents")).expect("removed");
     tar(&stand.site, "-xzf", archive, &[]);
     let stand = Stand { node: stand.site.start(), ..stand };
     let recorded: Value = serde_json::from_slice(&fs::read(stand.site.path("recorded.json")).expect("the file")).expect("JSON");

@@ -129,6 +129,9 @@ pub(super) struct Contact {
     customer_name: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     preview: Option<Preview>,
+    /// Your own id of the customer, if the contact was started with it and with data. Shown with `attributes`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    external_id: Option<String>,
     /// Your own reference for the contact.
     #[serde(skip_serializing_if = "Option::is_none")]
     reference: Option<String>,
@@ -228,6 +231,7 @@ fn contact_row(
         summarised: false,
         customer_name: None,
         preview: None,
+        external_id: None,
         reference,
         attributes,
         attributes_missing,
@@ -279,33 +283,37 @@ async fn rows(
 ) -> Result<Vec<Conversation>, Problem> {
     let (api, with_attributes, mut kept) = (&asked.api, asked.api.shows_attributes(&asked.headers), Vec::new());
     for view in views {
-        let data = match view.contact {
-            Some(open) => api.node(tenant).task_data(tenant, view.conversation, open.contact, reference).await,
-            None => TaskData::None,
+        let (data, own_id) = match view.contact {
+            Some(open) => {
+                tidegate_node::internal::task_with_own_id(api.node(tenant), tenant, (view.conversation, open.contact), reference)
+                    .await
+            }
+            None => (TaskData::None, None),
         };
         match data {
             TaskData::Unavailable if reference.is_some() => return Err(tasks::busy()),
             TaskData::None | TaskData::Removed if reference.is_some() => {}
-            data => kept.push((view, tasks::shown(data, with_attributes))),
+            data => kept.push((view, tasks::shown(data, with_attributes), own_id.filter(|_| with_attributes))),
         }
     }
     if kept.is_empty() {
         return Ok(Vec::new());
     }
-    let ids: Vec<_> = kept.iter().map(|(view, _)| view.conversation).collect();
+    let ids: Vec<_> = kept.iter().map(|(view, ..)| view.conversation).collect();
     let names = Names::read_with_skills(api, tenant, ids.clone()).await?;
     let statuses = api.node(tenant).query(tenant, move |machine| {
         let known = ids.into_iter().filter(|_| machine.version() >= since::OUTCOMES).filter_map(|id| machine.contact_status(id));
         known.map(|status| (status.contact(), status)).collect::<HashMap<_, _>>()
     });
     let statuses = statuses.await.map_err(|error| Problem::of_port(&error))?;
-    let row = |(view, data): (ConversationView, Shown)| Conversation {
+    let row = |(view, data, external_id): (ConversationView, Shown, Option<String>)| Conversation {
         conversation: id_text(view.conversation),
         account: view.account.0,
         customer: customer_text(&view),
         n: view.n,
         last_event_at_ms: view.last_event_at.0,
         contact: view.contact.as_ref().map(|contact| Contact {
+            external_id,
             // Queue positions follow the tenant's state, and may not know a new contact yet.
             queued_at_ms: tidegate_node::internal::entered_at(api.node(tenant).live(), tenant, view.conversation)
                 .or(contact.requested_at.filter(|_| matches!(contact.role, OwnerRole::Waiting | OwnerRole::Offered)))

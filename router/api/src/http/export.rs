@@ -1,6 +1,7 @@
 //! Streams a tenant's customers, transcripts and call records as JSON Lines, a page at a time.
 
 use super::conversations::id_text;
+use super::directory::senders::Sender;
 use super::held_grant::HeldGrant;
 use super::names::Names;
 use super::op::{Declare, Op, get};
@@ -19,7 +20,7 @@ use tidegate_history::Contact;
 use tidegate_history::internal::{CallKey, conversations_after};
 use tidegate_http::Problem;
 use tidegate_model::port::{PortError, TranscriptItem};
-use tidegate_model::{ConversationId, Millis, TenantId};
+use tidegate_model::{ConversationId, CustomerId, Millis, TenantId};
 use tidegate_store::auth::Permission;
 
 /// Generated clients know no type for JSON Lines, and would drop the response.
@@ -37,7 +38,8 @@ pub(super) fn operation() -> Op {
             "One JSON object a line, each with a `type`: `tenant`, then each saved `customer`, then each `conversation` followed by \
              its `item`s, then each `call` as in the list of calls, and last `end` with the counts. \
              An export whose last line is not `end` is incomplete; if the node knows \
-             why, that line is an `error` with the problem. Erased and expired items have no text.",
+             why, that line is an `error` with the problem. Erased and expired items have no text. A conversation's `customer` has \
+             their `name`, `phone`, `email`, `external_id` and `verified` id at a provider, as far as it says them.",
         )
         .needs(Permission::EraseCustomers)
         .answer(200, "The export, streamed.", Some((MEDIA_TYPE, shape::any_text())))
@@ -126,8 +128,14 @@ impl Export {
         }
         if let Some((conversation, contacts)) = self.listed.pop_front() {
             (self.writing, self.conversations) = (Some((conversation, 0)), self.conversations + 1);
+            let customer = contacts.iter().map(|contact| contact.customer).find(|id| !id.is_none()).unwrap_or(CustomerId::NONE);
+            let sender =
+                Sender::in_items(&api, tenant, conversation, customer, &read_items(&api, tenant, conversation, 0).await?).await;
             let contacts: Vec<Value> = contacts.iter().map(|contact| self.contact(contact)).collect();
-            return Ok(line("conversation", json!({ "conversation": id_text(conversation), "contacts": contacts })));
+            return Ok(line(
+                "conversation",
+                json!({ "conversation": id_text(conversation), "customer": sender, "contacts": contacts }),
+            ));
         }
         match self.stage {
             Stage::Customers { before } => {

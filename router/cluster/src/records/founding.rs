@@ -205,7 +205,12 @@ impl Founding {
         let own = group.status();
         let cell = self.cluster.status();
         let voters: BTreeSet<NodeId> = own.voters.iter().copied().collect();
-        let wanted: BTreeSet<NodeId> = cell.voters.iter().copied().collect();
+        let silent = self.cluster.silent();
+        // A node gets its vote here first, so the records survive whatever the cell survives.
+        let voting = self.cluster.voting();
+        let joining =
+            cell.learners.iter().filter(|node| voting.contains(node) && (voters.contains(node) || !silent.contains(node)));
+        let wanted: BTreeSet<NodeId> = cell.voters.iter().chain(joining).copied().collect();
         if own.role != Role::Leader || cell.is_joint || wanted.is_empty() {
             return own.leader.is_some() && own.leader != Some(self.cluster.me()) || voters.len() > 1;
         }
@@ -213,7 +218,6 @@ impl Founding {
             group.compact();
             return false;
         }
-        let silent = self.cluster.silent();
         let is_there = |node: &&NodeId| !silent.contains(node);
         let is_new = |node: &&NodeId| !voters.contains(node) && !own.learners.contains(node);
         let is_surplus = |node: &&NodeId| !wanted.contains(node) && !cell.learners.contains(node);

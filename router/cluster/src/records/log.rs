@@ -179,7 +179,10 @@ impl RecordLog {
         }
         let pass = async {
             loop {
+                // A new cluster is not ready while its records depend on the founder alone.
+                let own_vote = cluster.status().voters.into_iter().find(|voter| *voter == cluster.me());
                 if let Some(group) = self.group()
+                    && cluster.records_have_voters(own_vote.iter())
                     && let Ok(Index(index)) = group.read_barrier().await
                 {
                     return self.has_applied(index, BARRIER_WAIT).await;

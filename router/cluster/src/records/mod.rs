@@ -16,7 +16,7 @@ use crate::Cluster;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_model::TenantId;
+use tidegate_model::{NodeId, TenantId};
 use tidegate_store::documents::{Document, DocumentError, Documents};
 use tidegate_store::internal::records::{Batch, Merging, Outcome, RecordDb, Step, Transaction, is_merged};
 use tidegate_store::replicated::Object;
@@ -292,6 +292,13 @@ impl Cluster {
             Some(log) => log.catch_up(self).await,
             None => true,
         }
+    }
+
+    /// Whether the record store has given these nodes their votes, or has not begun.
+    pub(crate) fn records_have_voters<'a>(&self, mut nodes: impl Iterator<Item = &'a NodeId>) -> bool {
+        let Some(log) = self.record_log().filter(|log| log.documents.ordered().records().is_some()) else { return true };
+        let status = log.group().map(|group| group.status()).filter(|status| !status.is_joint);
+        nodes.all(|node| status.as_ref().is_some_and(|status| status.voters.contains(node)))
     }
 
     /// Whether the record store's group has followed the last change of the first cell's voters.

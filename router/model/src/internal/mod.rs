@@ -8,6 +8,7 @@ pub mod pool;
 mod shard;
 pub mod since;
 pub mod size;
+pub mod spreadsheet;
 
 pub use call_record::{CallDirection, CallRecord};
 pub use desk_state::Told;

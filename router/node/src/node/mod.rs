@@ -30,7 +30,7 @@ pub(crate) mod removal;
 mod returning;
 pub(crate) mod seat_views;
 pub(crate) mod sent;
-mod tasks;
+pub(crate) mod tasks;
 pub(crate) mod tenants;
 pub(crate) mod transfer;
 mod watchers;

@@ -5,6 +5,7 @@
 use super::NodeHandle;
 use serde_json::{Map, Value, json};
 use std::time::Duration;
+use tidegate_model::limits::BODY_BYTES_MAX;
 use tidegate_model::name::symbol;
 use tidegate_model::output::Item;
 use tidegate_model::port::{PortError, TranscriptItem};
@@ -61,6 +62,21 @@ impl TaskData {
     }
 }
 
+/// A contact's data, and its customer's id at the platform.
+pub type WithOwnId = (TaskData, Option<String>);
+
+/// As [`TaskData::body`], with the customer's id at the platform. Only the very largest attributes leave no room for it.
+pub fn body_with_own_id(reference: Option<&str>, attributes: &Map<String, Value>, own_id: Option<&str>) -> String {
+    let body = own_id.map(|id| json!({ "reference": reference, "attributes": attributes, "customer": id }).to_string());
+    body.filter(|body| body.len() <= BODY_BYTES_MAX).unwrap_or_else(|| TaskData::body(reference, attributes))
+}
+
+/// The customer's id at the platform, if this is an [`Item::TaskData`] with one.
+pub fn own_id_in(item: &TranscriptItem) -> Option<String> {
+    let Item::TaskData { .. } = item.item else { return None };
+    serde_json::from_slice::<Value>(&item.body).ok()?["customer"].as_str().map(str::to_owned)
+}
+
 /// Which contact of a conversation is meant.
 #[derive(Clone, Copy)]
 enum Which {
@@ -95,15 +111,24 @@ impl NodeHandle {
         contact: ContactId,
         reference: Option<&str>,
     ) -> TaskData {
+        self.task_with_own_id(tenant, (conversation, contact), reference).await.0
+    }
+
+    pub(crate) async fn task_with_own_id(
+        &self,
+        tenant: TenantId,
+        (conversation, contact): (ConversationId, ContactId),
+        reference: Option<&str>,
+    ) -> WithOwnId {
         let data = match self.locate_task(tenant, conversation, Which::Contact(contact), (0, Timestamp::NEVER)).await {
             Ok(Some((_, Some((n, hash))))) if reference.is_none_or(|wanted| TaskData::hash(wanted) == hash) => {
                 self.read_task(tenant, conversation, n).await
             }
-            Ok(_) => TaskData::None,
-            Err(_) => TaskData::Unavailable,
+            Ok(_) => (TaskData::None, None),
+            Err(_) => (TaskData::Unavailable, None),
         };
-        match &data {
-            TaskData::Present(found, _) if reference.is_some() && found.as_deref() != reference => TaskData::None,
+        match &data.0 {
+            TaskData::Present(found, _) if reference.is_some() && found.as_deref() != reference => (TaskData::None, None),
             _ => data,
         }
     }
@@ -115,11 +140,11 @@ impl NodeHandle {
         conversation: ConversationId,
         contact: ContactId,
         n: u32,
-    ) -> TaskData {
+    ) -> WithOwnId {
         match self.locate_task(tenant, conversation, Which::Contact(contact), (n, Timestamp::NEVER)).await {
             Ok(Some((_, Some((n, _))))) => self.read_task(tenant, conversation, n).await,
-            Ok(_) => TaskData::None,
-            Err(_) => TaskData::Unavailable,
+            Ok(_) => (TaskData::None, None),
+            Err(_) => (TaskData::Unavailable, None),
         }
     }
 
@@ -162,13 +187,13 @@ impl NodeHandle {
             _ => data["contact"].as_str().and_then(|id| id.parse().ok()).map(|id| Which::Contact(ContactId(id))),
         };
         let (Some(which), Some(conversation)) = (which, event.fact.conversation()) else { return rendered };
-        let task = match self.locate_task(tenant, conversation, which, (0, event.at)).await {
+        let (task, own_id) = match self.locate_task(tenant, conversation, which, (0, event.at)).await {
             Ok(Some((contact, Some((n, _))))) => {
                 data["contact"] = contact.0.to_string().into();
                 self.read_task(tenant, conversation, n).await
             }
-            Ok(_) => TaskData::None,
-            Err(_) => TaskData::Unavailable,
+            Ok(_) => (TaskData::None, None),
+            Err(_) => (TaskData::Unavailable, None),
         };
         if let Some(why) = task.missing() {
             data["attributes_missing"] = why.into();
@@ -176,6 +201,7 @@ impl NodeHandle {
         if let TaskData::Present(reference, attributes) = task {
             reference.into_iter().for_each(|reference| data["reference"] = reference.into());
             if with_attributes {
+                own_id.into_iter().for_each(|id| data["external_id"] = id.into());
                 data["attributes"] = attributes.into();
             }
         }
@@ -235,11 +261,11 @@ impl NodeHandle {
         }
     }
 
-    async fn read_task(&self, tenant: TenantId, conversation: ConversationId, n: u32) -> TaskData {
+    async fn read_task(&self, tenant: TenantId, conversation: ConversationId, n: u32) -> WithOwnId {
         let page = self.patient_transcript(tenant, conversation, n - 1, 1).await.unwrap_or_default();
         page.first()
             .filter(|item| item.n == n && matches!(item.item, Item::TaskData { .. }))
-            .map_or(TaskData::Unavailable, TaskData::of)
+            .map_or((TaskData::Unavailable, None), |item| (TaskData::of(item), own_id_in(item)))
     }
 
     /// Waits for a turn among the node's reads, but not for a database that is down.

@@ -156,6 +156,11 @@ impl Administration {
 }
 
 impl Directory<'_> {
+    /// Whose it is.
+    pub fn tenant(&self) -> TenantId {
+        self.tenant
+    }
+
     /// A record's id in hexadecimal. That of an unsaved customer is the one that their contacts have.
     pub fn id_of(&self, record: &Record) -> String {
         match record.details.identities.first().filter(|_| record.state == RecordState::Unsaved).map(|own| self.handle(own)) {
@@ -203,6 +208,16 @@ impl Directory<'_> {
             Handle::Conversation(id) => keys.try_threads_of(tenant, Whom::Conversation(id)),
         };
         self.with_keys(move |keys, tenant| Ok(look_up(keys, tenant))).await?.map_err(|_| Error::Internal("the keys cannot be read"))
+    }
+
+    /// The newest conversation with a key under the first identity that has any, and its customer id.
+    pub async fn newest_conversation(&self, customer: &Customer) -> Result<Option<(ConversationId, CustomerId)>, Error> {
+        for handle in self.handles(customer) {
+            if let Some(conversation) = self.conversations(handle).await?.first() {
+                return Ok(Some((*conversation, if let Handle::Customer(id) = handle { id } else { CustomerId::NONE })));
+            }
+        }
+        Ok(None)
     }
 
     /// The customer with an identity. An [`Identity::Derived`] may also be a record's id.

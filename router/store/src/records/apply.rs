@@ -1,6 +1,6 @@
 //! Applies one [`Batch`] in one transaction. The result depends only on the database and the batch, so every node gets the same.
 
-use super::database::{BUSY_WAIT, RecordDb, Tally, failed, position_in, signed, unsigned};
+use super::database::{BUSY_WAIT, COLUMNS, RecordDb, Tally, checksum, failed, position_in, revision_in, signed, unsigned};
 use super::{Batch, NO_TENANT, OWN, Outcome, REVISIONS_PER_MS, Row, Step, log_key};
 use rusqlite::{Connection, OptionalExtension, params};
 use std::collections::{BTreeMap, BTreeSet};
@@ -67,8 +67,8 @@ impl Run<'_> {
     }
 
     fn own(&self, key: &[u8]) -> rusqlite::Result<Option<Row>> {
-        let sql = "SELECT kind, key, revision, rank, expires_ms, body FROM record WHERE tenant = 0 AND kind = 0 AND key = ?1";
-        self.db.prepare_cached(sql)?.query_row([key], super::database::row_of).optional()
+        let sql = format!("SELECT {COLUMNS} FROM record WHERE tenant = 0 AND kind = 0 AND key = ?1");
+        self.db.prepare_cached(&sql)?.query_row([key], super::database::row_of).optional()
     }
 
     fn keep_own(&self, key: Vec<u8>, body: Vec<u8>, expires_ms: u64) -> rusqlite::Result<()> {
@@ -186,8 +186,9 @@ impl Run<'_> {
 }
 
 pub(super) fn insert(db: &Connection, tenant: TenantId, row: &Row, revision: u64) -> rusqlite::Result<()> {
-    let values = params![tenant.0, row.kind, row.key, signed(revision), row.rank, row.expires_ms.map(signed), row.body];
-    db.prepare_cached("INSERT OR REPLACE INTO record VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)")?.execute(values).map(drop)
+    let values =
+        params![tenant.0, row.kind, row.key, signed(revision), row.rank, row.expires_ms.map(signed), row.body, checksum(row)];
+    db.prepare_cached("INSERT OR REPLACE INTO record VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)")?.execute(values).map(drop)
 }
 
 /// Writes the write-ahead log into the database and empties it, so that neither has a page as it was before.
@@ -227,7 +228,7 @@ impl RecordDb {
 
     fn run(&self, db: &mut Connection, batch: &Batch, index: Option<u64>) -> rusqlite::Result<Outcome> {
         let mut transaction = db.transaction_with_behavior(rusqlite::TransactionBehavior::Immediate)?;
-        let last = transaction.prepare_cached("SELECT revision FROM state")?.query_row([], |row| unsigned(row, 0))?;
+        let last = revision_in(&transaction)?;
         let steps = transaction.savepoint()?;
         let tally = self.tally.read_recursive();
         let mut run = Run {
@@ -252,7 +253,9 @@ impl RecordDb {
             transaction.prepare_cached("UPDATE state SET applied = ?1")?.execute([signed(index)])?;
         }
         let has_rotated = is_done && log_key::rotate(&transaction, batch.at_ms, has_removed)?;
+        let revision = revision_in(&transaction)?;
         transaction.commit()?;
+        self.watermark.write(revision);
         if has_rotated {
             scrub(db);
         }

@@ -3,7 +3,7 @@
 //! Each is one transaction, so a node that is killed has all of it or nothing.
 
 use super::apply::{insert, scrub};
-use super::database::{Position, RecordDb, connect, failed, position_in, row_of, signed};
+use super::database::{COLUMNS, Position, RecordDb, connect, failed, position_in, revision_in, row_of, signed};
 use super::{Row, random};
 use rusqlite::{Connection, params};
 use std::io;
@@ -30,11 +30,11 @@ impl Imported {
     }
 
     fn read(db: &Connection) -> rusqlite::Result<Self> {
-        let mut statement = db.prepare("SELECT kind, key, revision, rank, expires_ms, body, tenant FROM record")?;
+        let mut statement = db.prepare(&format!("SELECT {COLUMNS}, tenant FROM record"))?;
         let mut found = Self::default();
         let mut rows = statement.query([])?;
         while let Some(row) = rows.next()? {
-            found.add(TenantId(row.get(6)?), &row_of(row)?);
+            found.add(TenantId(row.get(7)?), &row_of(row)?);
         }
         Ok(found)
     }
@@ -55,6 +55,7 @@ fn new_lineage() -> io::Result<i64> {
 
 impl RecordDb {
     fn announce_all(&self, db: &Connection) -> io::Result<()> {
+        self.watermark.write(revision_in(db).map_err(failed)?);
         self.reload(db).map_err(failed)?.into_iter().for_each(|(tenant, kind)| (self.changed)(tenant, kind));
         Ok(())
     }
@@ -78,6 +79,7 @@ impl RecordDb {
         let state = "INSERT INTO state SELECT ?1, 0, 0, coalesce(max(revision), 0), ?2, 0 FROM record";
         transaction.execute(state, params![new_lineage()?, random::<32>()?]).map_err(failed)?;
         transaction.commit().map_err(failed)?;
+        scrub(&db);
         self.announce_all(&db).map(|()| written)
     }
 

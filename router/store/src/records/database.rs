@@ -1,6 +1,7 @@
 //! [`RecordDb`]: the database's schema, its connections, and every way to read it.
 
-use super::{NO_TENANT, OWN, Row};
+use super::watermark::Watermark;
+use super::{NO_TENANT, OWN, RECORD_FILE, Row};
 use parking_lot::{Mutex, RwLock};
 use rusqlite::{Connection, OptionalExtension, Params, params};
 use std::collections::BTreeMap;
@@ -17,7 +18,7 @@ const FORMAT: u32 = 1;
 const SCHEMA: &str = "
     CREATE TABLE IF NOT EXISTS record (
         tenant INTEGER NOT NULL, kind INTEGER NOT NULL, key BLOB NOT NULL, revision INTEGER NOT NULL, rank INTEGER, expires_ms INTEGER,
-        body BLOB, PRIMARY KEY (tenant, kind, key)) WITHOUT ROWID;
+        body BLOB, checksum INTEGER NOT NULL, PRIMARY KEY (tenant, kind, key)) WITHOUT ROWID;
     CREATE INDEX IF NOT EXISTS record_by_revision ON record (tenant, kind, revision);
     CREATE INDEX IF NOT EXISTS record_by_rank ON record (tenant, kind, rank) WHERE rank IS NOT NULL;
     CREATE INDEX IF NOT EXISTS record_by_expiry ON record (expires_ms) WHERE expires_ms IS NOT NULL;
@@ -26,7 +27,7 @@ const SCHEMA: &str = "
     CREATE TABLE IF NOT EXISTS state (
         lineage INTEGER NOT NULL, applied INTEGER NOT NULL, checkpoint INTEGER NOT NULL, revision INTEGER NOT NULL,
         log_key BLOB NOT NULL, rotated_ms INTEGER NOT NULL);";
-const COLUMNS: &str = "kind, key, revision, rank, expires_ms, body";
+pub(super) const COLUMNS: &str = "kind, key, revision, rank, expires_ms, body, checksum";
 const IDLE_READERS_MAX: usize = 4;
 pub(super) const BUSY_WAIT: Duration = Duration::from_secs(10);
 
@@ -58,10 +59,11 @@ pub struct RecordDb {
     pub(super) tally: RwLock<Tally>,
     pub(super) is_imported: AtomicBool,
     pub(super) changed: Watcher,
+    pub(super) watermark: Watermark,
 }
 
 pub(super) fn failed(error: rusqlite::Error) -> io::Error {
-    io::Error::other(format!("the record store: {error}"))
+    io::Error::other(format!("{RECORD_FILE}: {error}"))
 }
 
 pub(super) fn unsigned(row: &rusqlite::Row<'_>, column: usize) -> rusqlite::Result<u64> {
@@ -73,15 +75,27 @@ pub(super) fn signed(number: u64) -> i64 {
     number.try_into().unwrap_or(i64::MAX)
 }
 
+/// SQLite notices damage to its own structure only.
+pub(super) fn checksum(row: &Row) -> i64 {
+    let hash = blake3::Hasher::new().update(&row.key).update(row.body.as_deref().unwrap_or_default()).finalize();
+    i64::from_le_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
+}
+
+/// Reads [`COLUMNS`].
 pub(super) fn row_of(row: &rusqlite::Row<'_>) -> rusqlite::Result<Row> {
-    Ok(Row {
+    let read = Row {
         kind: row.get(0)?,
         key: row.get(1)?,
         revision: unsigned(row, 2)?,
         rank: row.get(3)?,
         expires_ms: row.get::<_, Option<i64>>(4)?.map(i64::cast_unsigned),
         body: row.get(5)?,
-    })
+    };
+    if checksum(&read) != row.get::<_, i64>(6)? {
+        let problem = format!("a record of kind {} is damaged; restore a backup", read.kind);
+        return Err(rusqlite::Error::SqliteFailure(rusqlite::ffi::Error::new(rusqlite::ffi::SQLITE_CORRUPT), Some(problem)));
+    }
+    Ok(read)
 }
 
 pub(super) fn position_in(db: &Connection, schema: &str) -> rusqlite::Result<Position> {
@@ -90,6 +104,11 @@ pub(super) fn position_in(db: &Connection, schema: &str) -> rusqlite::Result<Pos
     };
     let mut statement = db.prepare_cached(&format!("SELECT lineage, applied, checkpoint FROM {schema}.state"))?;
     Ok(statement.query_row([], read).optional()?.unwrap_or_default())
+}
+
+/// That of the last batch.
+pub(super) fn revision_in(db: &Connection) -> rusqlite::Result<u64> {
+    db.prepare_cached("SELECT coalesce(max(revision), 0) FROM state")?.query_row([], |row| unsigned(row, 0))
 }
 
 pub(super) fn connect(path: &Path) -> rusqlite::Result<Connection> {
@@ -107,6 +126,9 @@ impl RecordDb {
             std::fs::OpenOptions::new().append(true).create(true).mode(0o600).open(path)?;
             path.parent().map_or(Ok(()), |parent| std::fs::File::open(parent)?.sync_all())?;
         }
+        // First, because another process may be writing.
+        let watermark = Watermark::open(path)?;
+        let written = watermark.read();
         let writer = connect(path).map_err(failed)?;
         let format: u32 = writer.pragma_query_value(None, "user_version", |row| row.get(0)).map_err(failed)?;
         if format > FORMAT {
@@ -127,7 +149,14 @@ impl RecordDb {
             tally: RwLock::default(),
             is_imported: AtomicBool::new(false),
             changed,
+            watermark,
         };
+        if db.read(revision_in)? < written {
+            tracing::error!(
+                "{} lacks its latest changes: it or its `-wal` file is lost or damaged; restore a backup",
+                path.display()
+            );
+        }
         db.reload(&db.writer.lock()).map_err(failed)?;
         Ok(db)
     }

@@ -12,6 +12,7 @@ mod responses;
 mod selection;
 #[cfg(test)]
 mod tests;
+mod watermark;
 
 pub use copy::{Imported, copy_record_file};
 pub use database::{Cursor, Position, RecordDb};

@@ -40,8 +40,8 @@ fn with_attached<T>(
 pub fn copy_selected(from: &Path, to: &Path, selections: &[Selection]) -> io::Result<()> {
     std::fs::OpenOptions::new().append(true).create(true).mode(0o600).open(to)?;
     let copy = |db: &Connection| {
-        db.execute("CREATE TABLE main.record (tenant INTEGER, kind INTEGER, key BLOB, body BLOB)", [])?;
-        let sql = format!("INSERT INTO main.record SELECT tenant, kind, key, body FROM other.record WHERE {SELECTED}");
+        db.execute("CREATE TABLE main.record (tenant INTEGER, kind INTEGER, key BLOB, body BLOB, checksum INTEGER)", [])?;
+        let sql = format!("INSERT INTO main.record SELECT tenant, kind, key, body, checksum FROM other.record WHERE {SELECTED}");
         selections.iter().try_for_each(|selection| db.execute(&sql, params![selection.kind, selection.key]).map(drop))
     };
     connect(to).and_then(|mut db| with_attached(&mut db, from, copy)).map_err(failed)
@@ -57,7 +57,7 @@ impl RecordDb {
         let add = |db: &Connection| {
             db.execute("UPDATE main.state SET revision = revision + 1", [])?;
             let insert = format!(
-                "INSERT OR REPLACE INTO main.record SELECT tenant, ?3, key, (SELECT revision FROM main.state), NULL, NULL, body
+                "INSERT OR REPLACE INTO main.record SELECT tenant, ?3, key, (SELECT revision FROM main.state), NULL, NULL, body, checksum
                 FROM other.record AS theirs WHERE {SELECTED} AND NOT EXISTS (SELECT 1 FROM main.record AS own
                     WHERE own.tenant = theirs.tenant AND own.kind IN (?1, ?3) AND own.key = theirs.key AND own.body IS NOT NULL)"
             );

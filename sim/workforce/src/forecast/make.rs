@@ -208,7 +208,7 @@ fn make(cx: &Context, progress: &Progress, data: &Versioned<Data>, names: &[Stri
             judged: judged(series, |day| day < begin, BACKTEST_WEEKS, &events, None, &streams),
         };
         unseen.extend(forecast.unseen_events(&events));
-        volumes.push(Volumes::of(&forecast, &read.descriptions));
+        volumes.push(Volumes::of(&forecast, &read.descriptions, &events));
         spreads.push(spread(&forecast));
     }
     notes.extend(unseen.into_iter().map(|name| {

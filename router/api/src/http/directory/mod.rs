@@ -4,6 +4,7 @@
 
 mod contacts;
 pub(super) mod operations;
+pub(super) mod senders;
 
 use super::Api;
 use super::audit::Details as Audited;
@@ -41,6 +42,9 @@ const ATTRIBUTES_MAX: usize = 16;
 const KEY_BYTES_MAX: usize = 64;
 const VALUE_BYTES_MAX: usize = 256;
 const PAGE_MAX: u64 = 200;
+/// A page of all customers begins at a record's id above this, and at a contact's from here down.
+const FIRST_UNSAVED: u64 = 1 << 60;
+const SCOPES: [(&str, bool); 2] = [("saved", false), ("all", true)];
 const DERIVE: Derive = Derive { customer: idempotency::customer_of, threads: idempotency::threads_of };
 
 /// One person across channels.
@@ -231,8 +235,10 @@ const LOOKUPS: [&str; 4] = ["phone", "email", "external_id", "conversation"];
 /// The identity that a list's parameters ask for.
 fn lookup(query: &Query<'_>) -> Result<Option<Identity>, Problem> {
     let country = query.value("country").map(Country::of).transpose().map_err(|rule| Problem::parameter("country", rule))?;
-    let mut given =
-        LOOKUPS.into_iter().chain(["q", "blocked", "changed_since_ms", "after"]).filter(|name| query.value(name).is_some());
+    let mut given = LOOKUPS
+        .into_iter()
+        .chain(["q", "blocked", "changed_since_ms", "scope", "after"])
+        .filter(|name| query.value(name).is_some());
     let Some(name) = given.next().filter(|name| LOOKUPS.contains(name)) else { return Ok(None) };
     if let Some(other) = given.next() {
         return Err(Problem::parameter(other, format!("cannot be combined with `{name}`")));
@@ -249,32 +255,54 @@ fn lookup(query: &Query<'_>) -> Result<Option<Identity>, Problem> {
 }
 
 async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<CustomerPage>, Problem> {
-    let (tenant, query) =
-        asked.read_at(&tenant, &[&LOOKUPS[..], &["country", "q", "blocked", "changed_since_ms", "after", "max"]].concat())?;
+    let (tenant, query) = asked
+        .read_at(&tenant, &[&LOOKUPS[..], &["country", "q", "blocked", "changed_since_ms", "scope", "after", "max"]].concat())?;
     let (directory, max) = (asked.api.directory(tenant)?, query.integer("max", 1..=PAGE_MAX, 50)? as usize);
-    let page = match lookup(&query)? {
-        Some(identity) => directory.find(&identity).await.map(|found| (Vec::from_iter(found), None)),
-        None => {
-            let after = Some(query.after()?).filter(|after| *after > 0);
-            let is_blocked = query.switch("blocked")?;
-            let listing = match query.value("changed_since_ms") {
-                Some(_) => {
-                    let since = Listing::changed_since(query.integer("changed_since_ms", 0..=TIME_MAX_MS, 0)?);
-                    after.map_or(since, Listing::ChangedAfter)
-                }
-                None if is_blocked => Listing::BlockedBefore(after.unwrap_or(u64::MAX)),
-                None => Listing::Before(after.unwrap_or(u64::MAX)),
-            };
-            let text = query.text("q")?;
-            let text = text.as_deref().map(PartQuery::new);
-            let is_wanted = |customer: &Customer| {
-                (customer.is_blocked() || !is_blocked) && text.as_ref().is_none_or(|text| text.matches(customer.texts()))
-            };
-            directory.list(listing, max, is_wanted).await
+    if let Some(identity) = lookup(&query)? {
+        let customers = match directory.find(&identity).await.map_err(to_problem)? {
+            Some(customer) => vec![senders::described(&asked.api, tenant, &customer).await?],
+            None => Vec::new(),
+        };
+        return Ok(Json(CustomerPage { customers, next: None }));
+    }
+    let after = Some(query.after()?).filter(|after| *after > 0);
+    let is_blocked = query.switch("blocked")?;
+    let with_unsaved = query.choice("scope", &SCOPES)?.unwrap_or(false);
+    let listing = match query.value("changed_since_ms") {
+        Some(_) if with_unsaved => return Err(Problem::parameter("scope", "only saved customers have a time of change")),
+        Some(_) => {
+            let since = Listing::changed_since(query.integer("changed_since_ms", 0..=TIME_MAX_MS, 0)?);
+            after.map_or(since, Listing::ChangedAfter)
         }
+        None if is_blocked => Listing::BlockedBefore(after.unwrap_or(u64::MAX)),
+        None => Listing::Before(after.unwrap_or(u64::MAX)),
     };
-    let (found, next) = page.map_err(to_problem)?;
-    let customers = found.iter().map(|customer| view(&directory, customer)).collect();
+    let text = query.text("q")?;
+    let text = text.as_deref().map(PartQuery::new);
+    let is_wanted = |customer: &Customer| {
+        (customer.is_blocked() || !is_blocked) && text.as_ref().is_none_or(|text| text.matches(customer.texts()))
+    };
+    // Whoever is blocked is saved.
+    let with_unsaved = with_unsaved && !is_blocked;
+    let mut customers = Vec::new();
+    let mut next = after;
+    if !with_unsaved || after.is_none_or(|after| after > FIRST_UNSAVED) {
+        let (found, more) = directory.list(listing, max, is_wanted).await.map_err(to_problem)?;
+        customers.extend(found.iter().map(|customer| view(&directory, customer)));
+        next = more.or(with_unsaved.then_some(FIRST_UNSAVED));
+    }
+    if let Some(before) = next.filter(|next| with_unsaved && *next <= FIRST_UNSAVED) {
+        let room = max.saturating_sub(customers.len());
+        match senders::unsaved(&asked.api, tenant, before, room, text.as_ref()).await {
+            Ok((found, more)) => {
+                customers.extend(found);
+                next = more;
+            }
+            // The saved ones need no history. The next page tries again.
+            Err(_) if !customers.is_empty() => {}
+            Err(problem) => return Err(problem),
+        }
+    }
     Ok(Json(CustomerPage { customers, next: next.map(|next| next.to_string()) }))
 }
 
@@ -305,7 +333,10 @@ async fn named((tenant, customer): (String, String), asked: &Asked) -> Result<(D
 
 async fn read(Path(path): Path<(String, String)>, asked: Asked) -> Result<Response, Problem> {
     let (directory, customer) = named(path, &asked).await?;
-    answer(&directory, Ok(customer))
+    if customer.is_saved() {
+        return answer(&directory, Ok(customer));
+    }
+    Ok(Json(senders::described(&asked.api, directory.tenant(), &customer).await?).into_response())
 }
 
 async fn edit(Path((tenant, customer)): Path<(String, String)>, sent: Sent) -> Result<Response, Problem> {

@@ -51,10 +51,15 @@ fn reads() -> [Op; 3] {
         .query("external_id", shape::any_text(), "Your own id of the customer.")
         .query("conversation", shape::path_parameter("conversation").0, "One of the customer's conversations.")
         .query("q", shape::any_text(), "Part of a name, number, address or id.")
+        .query(
+            "scope",
+            shape::words(&super::SCOPES.map(|(word, _)| word)),
+            "With `all`, everybody who has written or called follows the saved customers, the latest contact first.",
+        )
         .query("blocked", shape::switch(), "Only blocked customers.")
         .query("changed_since_ms", shape::integer(0, super::TIME_MAX_MS), "Only those changed at or after this time, the oldest change first.")
         .answers::<CustomerPage>(200, "A page of customers, newest first.")
-        .problems(&["bad-parameter"]);
+        .problems(&["bad-parameter", "history-unavailable"]);
     let one = get(CUSTOMER, super::read)
         .audited("customer.read")
         .named(TAG, "getCustomer", "Read a customer")

@@ -14,7 +14,7 @@ fn data(kind: &str) -> Option<Record> {
     let conversation = || empty().texts("conversation conversation_id");
     let item = || conversation().integers("n");
     let task = || {
-        let texts = ["contact", "reference", "attributes_missing"].into_iter();
+        let texts = ["contact", "reference", "external_id", "attributes_missing"].into_iter();
         let record = texts.fold(conversation(), |record, name| record.optional(name, any_text()));
         record.optional("attributes", empty().named("EventAttributes"))
     };

@@ -179,13 +179,7 @@ fn key_of(text: &str) -> Option<CallKey> {
 }
 
 fn file(calls: impl Iterator<Item = CallRow>) -> Result<Response, Problem> {
-    let cells = |mut call: CallRow| {
-        // A spreadsheet would drop a leading zero, and show twelve digits with an exponent.
-        for number in call.from.iter_mut().chain(&mut call.to) {
-            if number.bytes().all(|byte| byte.is_ascii_digit()) && (number.starts_with('0') || number.len() >= 12) {
-                number.insert(0, '\'');
-            }
-        }
+    let cells = |call: CallRow| {
         let mut call = serde_json::to_value(call).unwrap_or_default();
         COLUMNS.split(' ').map(|name| call[name].take()).collect::<Vec<Value>>()
     };

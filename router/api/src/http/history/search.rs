@@ -122,6 +122,9 @@ struct PastContact {
     #[serde(skip_serializing_if = "Option::is_none")]
     ticket: Option<PastTicket>,
     segments: Vec<PastSegment>,
+    /// Your own id of the customer, if the contact was started with it and with data. Shown with `attributes`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    external_id: Option<String>,
     /// Your own reference for the contact.
     #[serde(skip_serializing_if = "Option::is_none")]
     reference: Option<String>,
@@ -454,6 +457,7 @@ fn row(Found { contact, segments, snippet, data, .. }: Found, context: &Context,
         customer_name: None,
         preview: None,
         items: None,
+        external_id: data.as_ref().filter(|_| with_attributes).and_then(tidegate_node::internal::own_id_in),
         reference,
         attributes,
         attributes_missing,

@@ -6,7 +6,7 @@ use rust_xlsxwriter::{Format, Workbook, XlsxError};
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 use tidegate_http::Problem;
-use tidegate_model::spreadsheet::guarded;
+use tidegate_model::internal::spreadsheet::guarded_text;
 
 pub(super) const XLSX: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
 /// Columns that one object is spread over; the JSON has all.
@@ -50,7 +50,7 @@ pub(super) fn csv_of_cells(file: &str, headings: Vec<String>, rows: impl Iterato
         writer.write_record(headings)?;
         for row in rows {
             writer.write_record(row.iter().map(|cell| match cell {
-                Value::String(text) => guarded(text).into_owned(),
+                Value::String(text) => guarded_text(text).into_owned(),
                 Value::Null => String::new(),
                 number => number.to_string(),
             }))?;

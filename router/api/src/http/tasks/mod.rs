@@ -28,6 +28,7 @@ use tidegate_model::output::{LimitKind, Outcome, Refusal};
 use tidegate_model::port::{Ingress as _, PortError, SeatPort as _};
 use tidegate_model::task::{PREFERRED_AGENTS_MAX, PREFERRED_SCORE_MAX, PreferredAgents, Task, TaskAction};
 use tidegate_model::{AccountId, ContactId, ConversationId, CustomerId, Millis, ReasonName, SeatId, TagName, TenantId};
+use tidegate_node::internal::{WithOwnId, body_with_own_id};
 use tidegate_node::node::TaskData;
 use times::Times;
 use utoipa::ToSchema;
@@ -156,13 +157,13 @@ pub(super) async fn start(ready: &Ready, tenant: TenantId, key: Key, is_task: bo
     };
     fields.end()?;
     let (request, warnings) = request.resolve(api, tenant, &data).await?;
-    let target = (account, conversation, customer.map_or(CustomerId::NONE, |id| idempotency::customer_of(tenant, &id)));
+    let target = (account, conversation, customer.as_ref().map_or(CustomerId::NONE, |id| idempotency::customer_of(tenant, id)));
     let n = if data == TaskData::None && preferred.is_empty() && times == Times::default() {
         submit(api, tenant, key, target, InboundAct::Begin { with, request }).await?
     } else {
         let preferred = PreferredAgents::read(&preferred).unwrap_or_default();
         let action = TaskAction::Create { with, request, preferred };
-        let outcome = log_task(ready, tenant, key, target, (action, &data), (times, None)).await?;
+        let outcome = log_task(ready, tenant, key, target, (action, &(data, customer)), (times, None)).await?;
         taken(api, tenant, conversation, outcome, true).await?
     };
     let contact = conversations::begun(api, tenant, conversation, n).await?.map(|id| id.0.to_string());
@@ -187,7 +188,7 @@ async fn cancel(Path((tenant, contact)): Path<(String, String)>, sent: Sent) -> 
         let reason = ReasonName::of(&reason);
         let action = if is_forced { TaskAction::ForceCancel { contact, reason } } else { TaskAction::Cancel { contact, reason } };
         let target = (account, conversation, CustomerId::NONE);
-        let outcome = log_task(&ready, tenant, key, target, (action, &TaskData::None), (Times::default(), None)).await?;
+        let outcome = log_task(&ready, tenant, key, target, (action, &(TaskData::None, None)), (Times::default(), None)).await?;
         taken(api, tenant, conversation, outcome, true).await?;
         Ok(changed(contact, conversation, Vec::new()))
     };
@@ -226,12 +227,12 @@ async fn log_task(
     tenant: TenantId,
     key: Key,
     target: Target,
-    (action, data): (TaskAction<'_>, &TaskData),
+    (action, (data, own_id)): (TaskAction<'_>, &WithOwnId),
     (times, expected_n): (Times, Option<u32>),
 ) -> Result<Outcome, Problem> {
     let (reference, body) = match data {
         TaskData::Present(reference, attributes) => {
-            (reference.as_deref().map_or(0, TaskData::hash), TaskData::body(reference.as_deref(), attributes))
+            (reference.as_deref().map_or(0, TaskData::hash), body_with_own_id(reference.as_deref(), attributes, own_id.as_deref()))
         }
         _ => (0, String::new()),
     };

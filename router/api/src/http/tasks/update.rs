@@ -101,21 +101,23 @@ impl Update {
             let names = Names::read_with_skills(api, tenant, vec![view.conversation]).await?;
             self.condition.check(view.contact.map(|open| conversations::etag(&view, &open, &names)))?;
         }
-        let (mut routing, mut data, mut warning) = (self.routing.clone(), TaskData::None, None);
+        let mut routing = self.routing.clone();
+        let mut data = (TaskData::None, None);
+        let mut warning = None;
         let is_merge = matches!(self.edit, Edit::Merge(_));
         if let Edit::Replace(given) | Edit::Merge(given) = &self.edit {
-            let (reference, old, _) =
+            let ((reference, old, _), own_id) =
                 match tidegate_node::internal::task_data_from(api.node(tenant), tenant, (view.conversation, contact), view.n).await
                 {
-                    TaskData::Unavailable => return Err(busy()),
-                    old => shown(old, true),
+                    (TaskData::Unavailable, _) => return Err(busy()),
+                    (old, own_id) => (shown(old, true), own_id),
                 };
             let old = old.unwrap_or_default();
             let new = if is_merge { check_size(merged(old.clone(), given), "/merge_attributes")? } else { given.clone() };
             if view.contact.is_some_and(|open| !matches!(open.role, OwnerRole::Bot | OwnerRole::InService | OwnerRole::Manual)) {
                 warning = routing.apply_rules(api, tenant, Some(&old), &new).await?;
             }
-            data = TaskData::Present(reference, new);
+            data = (TaskData::Present(reference, new), own_id);
         }
         let (skills, mut warnings) = routing.keep_skills(api, tenant).await?;
         warnings.extend(warning);

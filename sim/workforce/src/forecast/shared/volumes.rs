@@ -5,8 +5,13 @@ use serde::{Deserialize, Serialize};
 use std::io::Write;
 use tidegate_plan::internal::Work;
 use tidegate_sim::calibrate::DayNumber;
+use tidegate_sim::forecast::core::Events;
 use tidegate_sim::forecast::series::written;
+use tidegate_sim::internal::level_changes;
 use tidegate_sim::spreadsheet::guarded;
+
+/// The most that a file may state.
+const CV_MAX: f64 = 3.0;
 
 /// Expected contacts and AHT by day and interval on the local clock, rounded as the file has them.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -27,9 +32,11 @@ pub struct Volumes {
 
 impl Volumes {
     /// The numbers of a forecast.
-    pub fn of(forecast: &Forecasted<'_>, descriptions: &Descriptions) -> Self {
+    pub fn of(forecast: &Forecasted<'_>, descriptions: &Descriptions, events: &Events) -> Self {
         let described = descriptions.get(&forecast.series.id).cloned().unwrap_or_default();
         let Forecasted { series, ahead, .. } = forecast;
+        let first = ahead.paths.days.first().filter(|_| !ahead.answered);
+        let unsettled = first.map_or(0.0, |first| level_changes(series, events, *first).1.unsettled_variance());
         let aht_s = |day| (0..series.intervals()).map(|at| forecast.aht_s(day, at).map(|aht_s| rounded(aht_s, 1))).collect();
         Self {
             name: series.id.clone(),
@@ -37,7 +44,7 @@ impl Volumes {
             work: described.work,
             interval_s: series.step_s,
             opens: series.first,
-            day_cv: rounded(ahead.model.day_variance.sqrt(), 4),
+            day_cv: rounded((ahead.model.day_variance + unsettled).sqrt().min(CV_MAX), 4),
             interval_cv: rounded(ahead.model.interval_variance.sqrt(), 4),
             offered: ahead.expected.iter().map(|day| day.iter().map(|contacts| rounded(*contacts, 2)).collect()).collect(),
             aht_s: (0..ahead.expected.len()).map(aht_s).collect(),
