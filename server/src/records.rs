@@ -8,7 +8,7 @@ use tidegate_feature::internal::kinds::{self, Kind};
 use tidegate_model::TenantId;
 use tidegate_router::documents::{self, Documents};
 use tidegate_router::internal::document_kind;
-use tidegate_router::internal::records::{Row, keep_records};
+use tidegate_router::internal::records::{Row, WithRecords as _, keep_records};
 use tidegate_router::node::Cells;
 use tidegate_router::replicated::Object;
 use tidegate_services::internal::Family;

@@ -36,7 +36,7 @@ pub mod internal {
 
     /// The record store.
     pub mod records {
-        pub use crate::documents::ordered::{Convert, Converted, Merging, Ordered, is_merged, record_of};
+        pub use crate::documents::ordered::{Convert, Converted, Merging, Ordered, WithRecords, is_merged, record_of};
         pub use crate::documents::transaction::{Transaction, Written};
         pub use crate::records::*;
     }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use tidegate_feature::internal::{inflate, kinds};
 use tidegate_model::TenantId;
 use tidegate_router::documents::Documents;
-use tidegate_router::internal::records::Row;
+use tidegate_router::internal::records::{Row, WithRecords as _};
 use utoipa::ToSchema;
 
 /// Customers' own opt-outs are taken beyond it.

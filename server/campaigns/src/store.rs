@@ -11,7 +11,7 @@ use std::sync::Arc;
 use tidegate_feature::internal::kinds;
 use tidegate_model::TenantId;
 use tidegate_router::documents::Documents;
-use tidegate_router::internal::records::Mode;
+use tidegate_router::internal::records::{Mode, WithRecords as _};
 use tidegate_router::internal::{Lifecycle, lifecycle_of};
 use tidegate_router::node::Cells;
 use tidegate_services::internal::{Context, Deciding, Family, Replicas, Stores};

@@ -11,7 +11,7 @@ use tidegate_campaigns::internal::HEAD_RECORD;
 use tidegate_feature::internal::{Job, JobRunner, kinds};
 use tidegate_router::documents::{DIRECTORY, Documents};
 use tidegate_router::http::Api;
-use tidegate_router::internal::records::{RECORD_FILE, Selection};
+use tidegate_router::internal::records::{RECORD_FILE, Selection, WithRecords as _};
 use tidegate_router::internal::repeat_removals;
 use tokio::sync::watch;
 

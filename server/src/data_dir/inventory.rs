@@ -19,7 +19,7 @@ use tidegate_feature::internal::kinds::{self, Loss};
 use tidegate_feature::internal::{Job, JobRunner, blocking};
 use tidegate_router::documents::{self, Documents};
 use tidegate_router::internal::is_file_of_deleted_tenant;
-use tidegate_router::internal::records::RECORD_FILE;
+use tidegate_router::internal::records::{RECORD_FILE, WithRecords as _};
 use tidegate_router::{audit, files};
 
 /// The list, in the data directory.

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use tidegate_model::TenantId;
 use tidegate_router::internal::moves::{Differing, Transfer};
-use tidegate_router::internal::records::{Cursor, Mode, Row, Step};
+use tidegate_router::internal::records::{Cursor, Mode, Row, Step, WithRecords as _};
 use tidegate_router::replicated::{Name, Object};
 use tokio::task::spawn_blocking;
 

@@ -20,6 +20,7 @@ use tidegate_model::policy::{AI_SKILL, AccountProfile, AgentProfile, Delivery};
 use tidegate_model::{Millis, TenantId};
 use tidegate_router::documents::Documents;
 use tidegate_router::internal::declared::{self, Item as Declared};
+use tidegate_router::internal::records::WithRecords as _;
 use tidegate_router::internal::resources::Export;
 use tidegate_services::internal::Family;
 use toml_edit::{ArrayOfTables, DocumentMut, InlineTable, Item, Table};

@@ -39,7 +39,7 @@ pub(super) fn operation() -> Op {
              its `item`s, then each `call` as in the list of calls, and last `end` with the counts. \
              An export whose last line is not `end` is incomplete; if the node knows \
              why, that line is an `error` with the problem. Erased and expired items have no text. A conversation's `customer` has \
-             their `name`, `phone`, `email`, `external_id` and `verified` id at a provider, as far as it says them.",
+             their `name`, `phone`, `email`, `external_id`, and their `address` and `verified` id at a provider, as far as it says them.",
         )
         .needs(Permission::EraseCustomers)
         .answer(200, "The export, streamed.", Some((MEDIA_TYPE, shape::any_text())))

@@ -16,7 +16,7 @@ use std::time::Duration;
 use tidegate_model::wire::WireError;
 use tidegate_replica::{Event, FeedError, Group, Index, Node, Role};
 use tidegate_store::documents::Documents;
-use tidegate_store::internal::records::{Batch, Command, Outcome, RECORD_LOG, Step};
+use tidegate_store::internal::records::{Batch, Command, Outcome, RECORD_LOG, Step, WithRecords as _};
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::{Instant, sleep, timeout};
 

@@ -18,7 +18,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::{NodeId, TenantId};
 use tidegate_store::documents::{Document, DocumentError, Documents};
-use tidegate_store::internal::records::{Batch, Merging, Outcome, RecordDb, Step, Transaction, is_merged};
+use tidegate_store::internal::records::{Batch, Merging, Outcome, RecordDb, Step, Transaction, WithRecords as _, is_merged};
 use tidegate_store::replicated::Object;
 use tokio::time::{Instant, sleep};
 

@@ -10,6 +10,7 @@ use tidegate_feature::internal::{RecordError, TRIES};
 use tidegate_model::internal::since;
 use tidegate_model::port::Ingress;
 use tidegate_store::documents::{Document, DocumentError};
+use tidegate_store::internal::records::WithRecords as _;
 use tidegate_store::internal::{record_key, seal_record};
 use tidegate_store::keys::{EraseError, Whom};
 

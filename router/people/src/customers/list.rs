@@ -9,7 +9,7 @@ use tidegate_feature::internal::{RecordError, kinds};
 use tidegate_model::TenantId;
 use tidegate_model::port::PortError;
 use tidegate_store::documents::{Document, Documents};
-use tidegate_store::internal::records::{REVISIONS_PER_MS, RecordDb, Row};
+use tidegate_store::internal::records::{REVISIONS_PER_MS, RecordDb, Row, WithRecords as _};
 
 /// Records that one page of a filtered list looks at.
 const SCANNED_MAX: usize = 1_000;

@@ -33,11 +33,9 @@ pub trait Document: Serialize + DeserializeOwned + Send + 'static {
     /// How many a tenant may have.
     const COUNT_MAX: usize;
     /// The same in the record store.
-    #[doc(hidden)]
     const RECORDS_MAX: usize = Self::COUNT_MAX;
 
     /// Its place in the record store's index of its kind.
-    #[doc(hidden)]
     fn rank(&self) -> Option<u64> {
         None
     }
@@ -96,12 +94,6 @@ impl Documents {
     pub fn open(path: &Path, now_ms: fn() -> u64) -> io::Result<Self> {
         let objects = Arc::new(ObjectFiles::open(path)?);
         Ok(Self { ordered: Ordered::open(path, Arc::clone(&objects))?, objects, now_ms, writing: Mutex::new(()) })
-    }
-
-    /// The part that is, or will be, in the record store.
-    #[doc(hidden)]
-    pub fn ordered(&self) -> &Ordered {
-        &self.ordered
     }
 
     /// What a cluster replicates.

@@ -52,6 +52,18 @@ pub fn record_of(name: &Name, body: Option<Vec<u8>>) -> Row {
 /// Lets a write of objects finish before its node counts as frozen.
 pub struct Merging(#[expect(dead_code, reason = "it is only counted")] Arc<()>);
 
+/// Reaches it from the documents.
+pub trait WithRecords {
+    /// The part that is, or will be, in the record store.
+    fn ordered(&self) -> &Ordered;
+}
+
+impl WithRecords for super::Documents {
+    fn ordered(&self) -> &Ordered {
+        &self.ordered
+    }
+}
+
 /// See the module.
 pub struct Ordered {
     dir: PathBuf,

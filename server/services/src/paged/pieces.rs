@@ -16,7 +16,7 @@ use tidegate_feature::internal::{deflate, inflate};
 use tidegate_model::TenantId;
 use tidegate_router::documents::Documents;
 use tidegate_router::internal::document_name;
-use tidegate_router::internal::records::Row;
+use tidegate_router::internal::records::{Row, WithRecords as _};
 use tidegate_router::replicated::{BODY_BYTES_MAX, Name, Object, Shelf, Version};
 
 /// A change rewrites only the pages of its records.

@@ -31,6 +31,8 @@ pub(in crate::http) struct Sender {
     external_id: Option<String>,
     /// The `channel`, `account` and `id` at a provider or an inbox that has verified them.
     verified: Option<serde_json::Value>,
+    /// By what their provider reaches them.
+    address: Option<String>,
     #[serde(skip)]
     is_erased: bool,
 }
@@ -78,11 +80,17 @@ impl Sender {
                 Item::Annotated { kind: Annotation::SignIn } => {
                     sender.external_id = body.split_once('\t').map(|(_, id)| id.to_owned())
                 }
+                // It is bare, or stands beside what a reply needs.
+                Item::Address => {
+                    let parts = serde_json::from_str::<serde_json::Map<_, _>>(body);
+                    sender.address = parts.map_or(Some(body.to_owned()), |parts| Some(parts.get("customer")?.as_str()?.to_owned()));
+                }
                 Item::Call { event, .. } if matches!(event.slug(), "started" | "dialled") => texts.push(party(body).0.to_owned()),
                 _ => texts.extend(own_id_in(item)),
             }
         }
         texts.extend(sender.verified.as_ref().and_then(|verified| verified["id"].as_str().map(str::to_owned)));
+        texts.extend(sender.address.clone());
         if items.iter().any(|item| matches!(item.item, Item::Mail { .. })) {
             let items = items.to_vec();
             texts.extend(api.read_history(tenant, move |history| Ok(first_address(history, tenant, &items))).await.ok().flatten());
@@ -95,7 +103,7 @@ impl Sender {
     }
 
     fn complete(self, record: &mut CustomerRecord) {
-        let verified = self.verified.as_ref().and_then(|verified| verified["id"].as_str());
+        let verified = self.verified.as_ref().and_then(|verified| verified["id"].as_str()).or(self.address.as_deref());
         let is_known = self.phone.is_some() || self.email.is_some() || self.external_id.is_some();
         record.name = self.name.or(verified.filter(|_| !is_known).map(str::to_owned)).unwrap_or_default();
         for (list, own) in
