@@ -122,28 +122,31 @@ fn a_rise_that_lasts_is_no_run_of_incidents() {
 #[test]
 fn after_a_holiday_that_nobody_listed_the_forecast_warns_and_its_band_reaches_the_usual_volume() {
     let dir = tempfile::tempdir().expect("a directory");
-    for (level, days) in [(0.5, 14), (0.3, 14), (0.2, 7), (0.6, 10)] {
+    for (level, days) in [(0.5, 14), (0.3, 14), (0.2, 7), (0.6, 10), (0.1, 14)] {
         let file = daily(&dir, |day| if day >= 56 - days { level * (0.8 + (day % 3) as f64 / 5.0) } else { 1.0 });
         let found = answer("forecast", &file, &["--days", "1"]);
         assert!(found["notes"].to_string().contains("holiday"), "{level}: {}", found["notes"]);
         let high = &found["series"][0]["days"][0]["intervals"][0]["quantiles"]["q95"];
         assert!(high.as_f64() > Some(950.0), "{level}: {high}");
+        let median = &found["series"][0]["days"][0]["intervals"][0]["quantiles"]["q50"];
+        assert!(median.as_f64() > Some(750.0 * level), "{level}: {median}");
     }
 }
 
 #[test]
 fn the_doubt_after_a_holiday_reaches_the_staffing() {
     let dir = tempfile::tempdir().expect("a directory");
-    let agents = |earlier: u32| {
+    let agents = |(earlier, latest): (u32, u32)| {
         let days = jiff::civil::date(2026, 1, 5).series(jiff::Span::new().days(1)).take(56).enumerate();
-        let hours = days
-            .flat_map(|(at, date)| (9..17).map(move |hour| format!("{date} {hour}:00,{},300", if at < 42 { earlier } else { 20 })));
+        let hours = days.flat_map(|(at, date)| {
+            (9..17).map(move |hour| format!("{date} {hour}:00,{},300", if at < 42 { earlier } else { latest }))
+        });
         let forecast = dir.path().join("forecast.csv").display().to_string();
         tidegate(["forecast", &written(&dir, "interval_start,offered,aht_s", hours), "--days", "1", "-o", &forecast]).ends(0, &[]);
         answer("staff", &forecast, &[])["intervals"][3]["scheduled"].as_u64().expect("agents")
     };
-    let [steady, after_a_dip] = [20, 60].map(agents);
-    assert!(after_a_dip >= steady + 2, "{after_a_dip} for {steady}");
+    let [low, dip, deep_dip, high] = [(60, 60), (200, 60), (200, 20), (200, 200)].map(agents);
+    assert!(low < dip && dip < high && deep_dip < high, "{low}, {dip}, {deep_dip}, {high}");
 }
 
 #[test]

@@ -17,6 +17,8 @@ use thiserror::Error;
 
 /// A variance below this is none.
 const LEAST_VARIANCE: f64 = 1e-6;
+/// After an unsettled fall, one in so many paths is back at the earlier level.
+const RECOVERING: usize = 5;
 
 /// What is asked.
 #[derive(Clone, Copy, Debug)]
@@ -99,6 +101,16 @@ impl Ahead {
             around.push((expected, factor));
         }
         let mut paths = model.around(&around, question.paths, question.streams);
+        if let Some(week) = trend.week_before_dip.filter(|_| answer.is_none()) {
+            let rise = (week / (model.level * model.weekday.iter().sum::<f64>()).max(f64::EPSILON)).max(1.0);
+            let recovered = |(at, (expected, factor)): (usize, &(Vec<f64>, Factor))| match at {
+                0 if question.begun => (expected.clone(), *factor),
+                _ => (expected.iter().map(|contacts| contacts * rise).collect(), model.factor()),
+            };
+            let recovered: Vec<_> = around.iter().enumerate().map(recovered).collect();
+            let others = model.around(&recovered, question.paths / RECOVERING, question.streams);
+            paths.iter_mut().skip(RECOVERING - 1).step_by(RECOVERING).zip(others).for_each(|(path, other)| *path = other);
+        }
         let mut quantiles = Vec::new();
         let mut expected = Vec::new();
         for (at, (mean, Factor { mean: factor, .. })) in around.iter().enumerate() {

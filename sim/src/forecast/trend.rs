@@ -19,6 +19,8 @@ const STEP_MIN: f64 = 0.2;
 const STEP_DAYS: (usize, usize, usize) = (4, 10, 28);
 /// The smallest departure of the latest weeks that leaves the level in doubt, as a logarithm.
 const UNSETTLED_MIN: f64 = 0.3;
+/// A Gamma with a wider deviation has most of its days near zero.
+const DIP_DEVIATION_MAX: f64 = 0.6;
 /// The part of a week's growth that goes on in the next.
 const DAMPING: f64 = 0.98;
 
@@ -31,6 +33,8 @@ pub struct Trend {
     pub step: Option<(DayNumber, f64)>,
     /// The latest weeks' level over that of the weeks before, where it is far off and may not last: a holiday, or a sale.
     pub unsettled: Option<f64>,
+    /// After an unsettled fall: the contacts of a week before it.
+    pub(super) week_before_dip: Option<f64>,
     last: i64,
 }
 
@@ -51,8 +55,12 @@ impl Trend {
         let step = step(&days, STEP_MIN, STEP_DAYS.2).filter(|(.., squares)| *squares < line.squares);
         let grows = weeks.len() >= WEEKS.1 && [line, Line::through(&weeks)].iter().all(|line| line.errors > GROWTH_ERRORS);
         let has_risen = step.is_some_and(|(_, size, _)| size > 0.0);
+        let unsettled = departure(&week_levels(&totals, &weekday, *last)).filter(|_| !grows && !has_risen);
         Self {
-            unsettled: departure(&week_levels(&totals, &weekday, *last)).filter(|_| !grows && !has_risen).map(libm::exp),
+            unsettled: unsettled.map(|(size, _)| libm::exp(size)),
+            week_before_dip: unsettled
+                .filter(|(size, _)| *size < 0.0)
+                .map(|(_, level)| libm::exp(level) * weekday.iter().sum::<f64>()),
             weekly: if grows && step.is_none() { line.slope } else { 0.0 },
             step: step.map(|(at, size, _)| (DayNumber(last.0 + (7.0 * days[at].0).round() as i64), libm::exp(size))),
             last: last.0,
@@ -74,9 +82,8 @@ impl Trend {
     /// The part of that which every day has.
     pub fn unsettled_variance(&self) -> f64 {
         let size = self.unsettled.unwrap_or(1.0);
-        // The day's factor is a Gamma, whose 95 % quantile lies about 1.7 deviations above its mean, up to a deviation of 3.
-        let back = if size < 1.0 { ((1.0 / size - 1.0) / 1.6).min(3.0) } else { 0.5 * libm::log(size) };
-        back * back
+        let deviation = (0.5 * libm::log(size)).max(-DIP_DEVIATION_MAX);
+        deviation * deviation
     }
 
     /// Whether it changes any day.
@@ -94,15 +101,16 @@ fn week_levels(totals: &[(DayNumber, f64)], weekday: &[f64; 7], last: DayNumber)
     weeks.enumerate().map(|(at, week)| (at as f64, libm::log(level(week)))).filter(|(_, level)| level.is_finite()).collect()
 }
 
-/// How far the mean of the last week, or of the last two, lies from the median of the weeks before, if that is far.
-fn departure(weeks: &[(f64, f64)]) -> Option<f64> {
+/// How far the mean of the last week, or of the last two, lies from the median of the weeks before, if that is far, and that median.
+fn departure(weeks: &[(f64, f64)]) -> Option<(f64, f64)> {
     let sizes = [1, 2].into_iter().filter(|latest| weeks.len() >= latest + 3).map(|latest| {
         let (before, since) = weeks.split_at(weeks.len() - latest);
         let mut levels: Vec<f64> = before.iter().map(|week| week.1).collect();
         levels.sort_by(f64::total_cmp);
-        mean(since, |week| week.1) - levels[levels.len() / 2]
+        let median = levels[levels.len() / 2];
+        (mean(since, |week| week.1) - median, median)
     });
-    sizes.max_by(|a, b| a.abs().total_cmp(&b.abs())).filter(|size| size.abs() > UNSETTLED_MIN)
+    sizes.max_by(|a, b| a.0.abs().total_cmp(&b.0.abs())).filter(|(size, _)| size.abs() > UNSETTLED_MIN)
 }
 
 /// A least-squares line.
