@@ -27,11 +27,10 @@ pub(crate) fn open(dir: &Path, is_alone: bool) -> anyhow::Result<Arc<Documents>>
 }
 
 /// A node of a cluster does so together with the others, once all of them can.
-pub(crate) fn start(cells: &Cells, documents: &Arc<Documents>) -> anyhow::Result<()> {
+pub(crate) fn start(cells: &Cells, documents: &Arc<Documents>, entropy: u64) {
     if let Some(cluster) = cells.first().cluster() {
-        keep_records(cluster, Arc::clone(documents), convert, crate::cluster::entropy()?);
+        keep_records(cluster, Arc::clone(documents), convert, entropy);
     }
-    Ok(())
 }
 
 pub(crate) fn convert(tenant: TenantId, mut objects: Vec<Object>) -> Vec<Row> {

@@ -367,7 +367,7 @@ impl Server {
         api.attach_history(history.history.clone());
         let documents = Arc::clone(&workplace.documents);
         tidegate_router::internal::knowledge::attach(&api, ai.knowledge());
-        crate::records::start(&cells, &documents)?;
+        crate::records::start(&cells, &documents, cluster::entropy()?);
         api.attach_workplace(workplace);
         if let Some(shards) = &shards {
             crate::other_shards::attach(&api, shards, cells.first().gauges());

@@ -106,6 +106,12 @@ fn of_two_conditional_writes_at_two_nodes_exactly_one_succeeds() {
             race(&|at| send(&stand, at, ("PUT", &format!("~/replies/r{round}")), "if-none-match: *", reply(at)).status),
             [200, 412]
         );
+        let agent = format!("if-match: {}", text(&stand.get(0, "/v1/tenants/1/agents/1")["etag"]));
+        let rename = |at| send(&stand, at, ("PUT", "~/agents/1"), &agent, json!({ "name": format!("{round} {at}") })).status;
+        assert_eq!(race(&rename), [200, 412]);
+        let user =
+            |at| send(&stand, at, ("PUT", &format!("users/u{round}")), "if-none-match: *", json!({ "role": "viewer" })).status;
+        assert_eq!(race(&user).map(|status| status == 412), [false, true]);
         let body = json!({ "emails": [format!("one{round}@example.com")] });
         assert_eq!(race(&|at| stand.ask(at, "POST", CUSTOMERS, &body).status), [201, 409]);
     }

@@ -153,3 +153,30 @@ async fn whoever_has_written_is_listed_once_and_named_in_the_export() {
     admin.ok("POST", "customers/%2B12125550121/erase", &json!({}));
     assert_eq!(listed("&scope=all"), ["+12125550140", "own-id-55", "12125550121"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn messages_from_before_the_record_stay_the_customers_when_their_number_changes() {
+    let (_site, node) = start().await;
+    let admin = Admin(&node, Site::ADMIN);
+    admin.ok("POST", "customers", &json!({ "phones": [NUMBER], "external_ids": ["a"] }));
+    admin.ok("PATCH", "customers/a", &json!({ "phones": ["+12125550141"] }));
+    assert_eq!(accounts(admin, "customers/a/contacts"), [31, 32]);
+    assert_eq!(admin.ok("POST", "customers/a/erase", &json!({}))["removed"]["conversations"], 2);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_task_under_a_number_or_an_address_is_that_customers() {
+    let (_site, node) = start().await;
+    let admin = Admin(&node, Site::ADMIN);
+    let task = |key: &str, customer: &str| {
+        let body = json!({ "account": 1, "customer": customer });
+        with_header(&node, Site::ADMIN, ("POST", "~/contacts"), &format!("idempotency-key: {key}"), body).status
+    };
+    assert_eq!([task("a", "+1 212 555 0185"), task("b", "Pia@Example.com"), task("c", "Bo@Example.com")], [201; 3]);
+    admin.ok("POST", "customers", &json!({ "phones": ["+12125550185"], "emails": ["pia@example.com"], "external_ids": ["p"] }));
+    admin.ok("PUT", "customers/p/block", &Value::Null);
+    assert!([task("d", "+12125550185"), task("e", "PIA@example.com")].iter().all(|status| *status >= 400));
+    assert_eq!(admin.ok("POST", "customers/p/erase", &json!({}))["removed"]["conversations"], 2);
+    admin.ok("POST", "customers", &json!({ "external_ids": ["Bo@Example.com", "b"] }));
+    assert_eq!(admin.ok("POST", "customers/b/erase", &json!({}))["removed"]["conversations"], 1);
+}

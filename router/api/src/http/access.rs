@@ -131,7 +131,7 @@ pub(super) async fn remove(Path((tenant, agent)): Path<(String, String)>, asked:
     let (tenant, _) = asked.read_at(&tenant, &[])?;
     let seat = SeatId(checks::id("agent", &agent)?);
     let _editing = asked.api.people().editing(tenant).await;
-    super::roster::check_condition(&asked.api, tenant, seat, &asked.headers).await?;
+    let _lock = super::roster::check_condition(&asked.api, tenant, seat, &asked.headers).await?;
     asked.api.check_not_of_resource(tenant, seat).await?;
     let (access, _) = asked.api.seat_access(tenant, seat).await?;
     asked.api.change_access(tenant, seat, access.removals, AccessChange::Remove).await?;

@@ -22,6 +22,7 @@ use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, HashMap};
 use tidegate_core::tenant::{ACCOUNT_REMOVAL, AccessChange, SeatAccess};
 use tidegate_core::{AccountView, AgentView, payload};
+use tidegate_feature::internal::RecordLock;
 use tidegate_http::Problem;
 use tidegate_model::ids::{AccountId, SeatId, TenantId};
 use tidegate_model::input::{Admin, Input};
@@ -69,7 +70,7 @@ pub(super) async fn agent(Path((tenant, id)): Path<(String, String)>, sent: Sent
         // Plain writes, as of a whole roster, need not wait for each other.
         let takes_turn = details.login.is_some() || details.disabled.is_some() || Condition::read(&ready.headers)?.is_given();
         let _editing = if takes_turn { Some(ready.api.people().editing(tenant).await) } else { None };
-        check_condition(&ready.api, tenant, SeatId(id), &ready.headers).await?;
+        let _lock = check_condition(&ready.api, tenant, SeatId(id), &ready.headers).await?;
         if profile.skills.iter().all(|skill| skill.skill != AI_SKILL) {
             ready.api.check_not_of_resource(tenant, SeatId(id)).await?;
         }
@@ -117,13 +118,20 @@ pub(super) async fn remove_account(Path(path): Path<(String, String)>, asked: As
 }
 
 /// Holds a request's `If-Match` or `If-None-Match` against the agent on a seat.
-pub(super) async fn check_condition(api: &Api, tenant: TenantId, seat: SeatId, headers: &HeaderMap) -> Result<(), Problem> {
+pub(super) async fn check_condition(
+    api: &Api,
+    tenant: TenantId,
+    seat: SeatId,
+    headers: &HeaderMap,
+) -> Result<Option<RecordLock>, Problem> {
     let condition = Condition::read(headers)?;
     if !condition.is_given() {
-        return Ok(());
+        return Ok(None);
     }
+    // The caller keeps it until the write ends.
+    let lock = api.people().lock_resource(&format!("agent {tenant} {}", seat.0)).await.map_err(to_problem)?;
     tidegate_model::port::Ingress::catch_up(api.cells(), tenant).await.map_err(|error| Problem::of_port(&error))?;
-    condition.check(find_agent(api, tenant, seat).await?.map(|agent| agent.etag))
+    condition.check(find_agent(api, tenant, seat).await?.map(|agent| agent.etag)).map(|()| lock)
 }
 
 async fn write_agent(

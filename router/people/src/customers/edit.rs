@@ -147,8 +147,8 @@ impl Directory<'_> {
 
     /// Saves a new customer, and returns their id in hexadecimal. Past contacts under their identities become theirs. A repetition
     /// with the same `request` gives the same id.
-    pub async fn create(&self, mut details: Details, request: Option<u128>) -> Result<String, Error> {
-        details.follow(&[], 0, self.log_time_ms(), false);
+    pub async fn create(&self, details: Details, request: Option<u128>) -> Result<String, Error> {
+        let details = details.found();
         self.changing(request, || self.save(None, details.clone(), false)).await.map(|id| format!("{id:016x}"))
     }
 

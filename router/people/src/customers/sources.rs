@@ -39,7 +39,7 @@ pub(super) struct Reach {
 }
 
 impl Details {
-    /// Those of a customer whom a channel knows, and who has therefore always had their identities.
+    /// Those of a new record. Earlier contacts under its identities are the customer's, so they have always had them.
     pub(super) fn found(self) -> Self {
         let held =
             self.identities.iter().map(|identity| Held { identity: identity.clone(), since_ms: 0, until_ms: None }).collect();
@@ -91,10 +91,35 @@ impl Directory<'_> {
         }
     }
 
+    /// The customer id for a platform's own id. A number or an address gets the one that it has on other channels, unless the
+    /// customer is already known by this very spelling.
+    pub async fn customer_id_of(&self, own_id: &str) -> Result<CustomerId, Error> {
+        let literal = (self.derive.customer)(self.tenant, own_id);
+        let parsed = Identity::parse(own_id).map(|identity| (self.derive.customer)(self.tenant, &identity.subject()));
+        let Some(parsed) = parsed.filter(|parsed| *parsed != literal) else { return Ok(literal) };
+        let handle = Handle::Customer(literal);
+        let is_known = self.index.record_of(handle)?.is_some()
+            || self.index.has_block(&self.index.hash(handle))?
+            || !self.conversations(handle).await?.is_empty();
+        Ok(if is_known { literal } else { parsed })
+    }
+
     /// An identity's own handle, and its threads that have another or none.
     pub(super) async fn reach_of(&self, identity: &Identity) -> Result<Reach, Error> {
         let own = self.handle(identity);
         let mut reach = Reach { handles: vec![own], uncertain: Vec::new() };
+        // A platform's own id may be a number or an address, and then names the same person.
+        let other = match identity {
+            Identity::Phone(number) => Some(Identity::External(number.clone())),
+            Identity::External(id) => Identity::parse(id),
+            _ => None,
+        };
+        if let Some(other) = other.map(|other| self.handle(&other)).filter(|other| *other != own)
+            && self.index.record_of(other)?.is_none()
+            && !self.conversations(other).await?.is_empty()
+        {
+            reach.handles.push(other);
+        }
         // Each spelling, and whether it could also be a chat's number at another provider.
         let spellings = match identity {
             Identity::Phone(number) => {

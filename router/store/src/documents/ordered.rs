@@ -50,7 +50,9 @@ pub fn record_of(name: &Name, body: Option<Vec<u8>>) -> Row {
 }
 
 /// Lets a write of objects finish before its node counts as frozen.
-pub struct Merging(#[expect(dead_code, reason = "it is only counted")] Arc<()>);
+pub struct Merging {
+    _counted: Arc<()>,
+}
 
 /// Reaches it from the documents.
 pub trait WithRecords {
@@ -128,7 +130,7 @@ impl Ordered {
     /// Begins a write of objects; none once the node is frozen.
     pub fn merging(&self) -> Option<Merging> {
         let writes = self.writes.lock();
-        self.db.get().is_none().then(|| Merging(Arc::clone(&writes)))
+        self.db.get().is_none().then(|| Merging { _counted: Arc::clone(&writes) })
     }
 
     /// Whether the node writes no more objects, and its last write has ended.

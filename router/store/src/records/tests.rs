@@ -1,3 +1,5 @@
+//! Batches against a model, and what survives a reopening, a copy and an import.
+
 use super::*;
 use proptest::prelude::*;
 use std::collections::BTreeMap;

@@ -157,7 +157,11 @@ pub(super) async fn start(ready: &Ready, tenant: TenantId, key: Key, is_task: bo
     };
     fields.end()?;
     let (request, warnings) = request.resolve(api, tenant, &data).await?;
-    let target = (account, conversation, customer.as_ref().map_or(CustomerId::NONE, |id| idempotency::customer_of(tenant, id)));
+    let customer_id = match (&customer, api.directory(tenant)) {
+        (Some(id), Ok(directory)) => directory.customer_id_of(id).await.map_err(super::errors::to_problem)?,
+        (id, _) => id.as_ref().map_or(CustomerId::NONE, |id| idempotency::customer_of(tenant, id)),
+    };
+    let target = (account, conversation, customer_id);
     let n = if data == TaskData::None && preferred.is_empty() && times == Times::default() {
         submit(api, tenant, key, target, InboundAct::Begin { with, request }).await?
     } else {

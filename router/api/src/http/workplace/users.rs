@@ -17,6 +17,7 @@ use axum::{Extension, Json};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_feature::internal::RecordLock;
 use tidegate_http::Problem;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_people::internal::{BASE_URL_PATTERN, EMAIL_BYTES_MAX, Identity, LOGIN_RULE, Language, Mailer, NotMailed, User};
@@ -247,6 +248,7 @@ async fn write(Path(named): Path<Named>, sent: Sent) -> Result<(Extension<Detail
     let ready = sent.json(grant, BODY_BYTES_MAX).await?;
     let user = read(named.login()?, within.filter(|_| named.tenant.is_some()), &ready.body)?;
     let condition = Condition::read(&ready.headers)?;
+    let _lock = lock(&ready.api, &user.login, condition).await?;
     let written = ready.api.people().put_user(&ready.grant, within, user, condition.0).await.map_err(to_problem)?;
     let mut details = vec![("role", written.role.clone())];
     details.extend((!written.other_roles.is_empty()).then(|| ("other_roles", written.other_roles.join(","))));
@@ -288,10 +290,16 @@ pub(super) fn read_base_url(fields: &Fields) -> Result<Option<String>, Problem> 
     fields.optional_text("base_url", 1..=256)?.map(read).transpose()
 }
 
+/// Users' documents merge, so a conditional write keeps the other nodes from one.
+async fn lock(api: &Api, login: &str, condition: Condition) -> Result<Option<RecordLock>, Problem> {
+    if condition.is_given() { api.people().lock_resource(&format!("user {login}")).await.map_err(to_problem) } else { Ok(None) }
+}
+
 async fn remove(Path(named): Path<Named>, asked: Asked) -> Result<Json<UserRow>, Problem> {
     let (grant, within) = named.admit(&asked.api, &asked.headers, asked.need)?;
     asked.query(&[])?;
     let (login, condition) = (named.login()?, Condition::read(&asked.headers)?);
+    let _lock = lock(&asked.api, &login, condition).await?;
     let user = asked.api.people().remove_user(&grant, within, &login, condition.0).await.map_err(to_problem)?;
     Ok(Json(UserRow::from(&user)))
 }
