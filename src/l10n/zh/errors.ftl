@@ -214,8 +214,8 @@ divisor = 请写能整除一天的分钟数，如 15、30 或 60
     .en = write whole minutes that divide a day, such as 15, 30 or 60
 weighted-goal = 请写目标（{ $a }）和不小于 0 的权重，如 abandonment=2
     .en = write a goal ({ $a }) and a weight of 0 or more, such as abandonment=2
-customer = 请写 16 或 32 位十六进制数，或 name:ID（ID 为您自己的客户编号）
-    .en = write 16 or 32 hexadecimal digits, or name:ID with your own customer id
+customer = 请写 16 或 32 位十六进制数、带 + 的号码、邮箱地址，或 name:ID（ID 为您自己的客户编号）
+    .en = write 16 or 32 hexadecimal digits, a number with +, an e-mail address, or name:ID with your own customer id
 load = 请写客户数、每位客户的消息数和每秒消息数，如 100x20@500
     .en = write customers, messages per customer and messages per second, such as 100x20@500
 audit-head = 格式应为 NUMBER:HASH，哈希为 64 位十六进制数

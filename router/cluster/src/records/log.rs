@@ -17,7 +17,7 @@ use tidegate_model::wire::WireError;
 use tidegate_replica::{Event, FeedError, Group, Index, Node, Role};
 use tidegate_store::documents::Documents;
 use tidegate_store::internal::records::{Batch, Command, Outcome, RECORD_LOG, Step, WithRecords as _};
-use tokio::sync::{Notify, mpsc, watch};
+use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
 /// The most bytes of one part of a Raft record, and of one record's batch.
@@ -45,7 +45,7 @@ pub(crate) struct RecordLog {
     /// Rung when such a copy has replaced this node's.
     pub(super) replaced: Notify,
     applied: watch::Sender<u64>,
-    waiting: Mutex<HashMap<u128, mpsc::Sender<Applied>>>,
+    waiting: Mutex<HashMap<u128, watch::Sender<Applied>>>,
 }
 
 /// Ends a wait for an outcome, also when its future is dropped.
@@ -128,7 +128,7 @@ impl RecordLog {
     }
 
     async fn order(&self, cluster: &Cluster, batch: Batch) -> Result<(u64, Outcome), RecordError> {
-        let (sender, mut outcomes) = mpsc::channel(4);
+        let (sender, mut outcomes) = watch::channel((0, None));
         self.waiting.lock().insert(batch.id, sender);
         let _waiting = Waiting(self, batch.id);
         let batch = Arc::new(batch);
@@ -162,7 +162,7 @@ impl RecordLog {
             };
             tokio::select! {
                 biased;
-                Some((index, outcome)) = outcomes.recv() => if let Some(outcome) = outcome {
+                Ok(()) = outcomes.changed() => if let (index, Some(outcome)) = *outcomes.borrow_and_update() {
                     return Ok((index, outcome));
                 },
                 () = replaced => {}
@@ -260,7 +260,8 @@ impl RecordLog {
         let outcome = records.apply_entry(index, command.as_ref())?;
         self.applied.send_replace(index);
         if let Some(writer) = command.and_then(|command| self.waiting.lock().get(&command.id).cloned()) {
-            let _gone = writer.try_send((index, outcome));
+            // The first outcome stays.
+            writer.send_modify(|applied| *applied = if applied.1.is_some() { *applied } else { (index, outcome) });
         }
         checkpoint.map_or(Ok(()), |checkpoint| records.set_checkpoint(checkpoint))
     }
