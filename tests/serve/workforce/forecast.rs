@@ -1,7 +1,6 @@
 //! From a Genesys export to the staffing: the pages' figures equal those of the commands that they show.
 
 use super::stand::{ADMIN, Stand};
-use crate::serve::workplace::get;
 use crate::support::run::tidegate;
 use serde_json::{Value, json};
 use std::path::Path;

@@ -100,11 +100,8 @@ fn an_edited_policy_is_listed_and_can_be_rolled_back_and_replies_are_kept() {
     assert!(node.terminate().0.success());
 
     // A damaged document is named, and never taken for one that was removed.
-    let file =
-        std::fs::read_dir(site.path("data/documents")).expect("documents").flatten().find(|file| file.path().extension().is_some());
-    let file = file.expect("a document");
-    std::fs::write(file.path(), "damaged").expect("written");
+    std::fs::write(site.path("data/documents/records.sqlite"), "damaged").expect("written");
     let config = site.path("tidegate.toml");
     crate::support::run::tidegate(["serve", "--listen", "127.0.0.1:0", "-c", config.to_str().expect("UTF-8")])
-        .ends(1, &[file.file_name().to_str().expect("UTF-8")]);
+        .ends(1, &["records.sqlite"]);
 }
