@@ -96,11 +96,12 @@ impl Store {
         Arc::clone(self.tenants.lock().entry(id).or_insert_with(new))
     }
 
-    /// The data, if this node has read it in its present term. Data of another term is dropped.
+    /// The data, if this node has read it in its present term. Data of another term, or from before the record store, is dropped.
     pub(crate) fn cached(&self, id: TenantId) -> Option<Arc<Data>> {
         let (term, tenant) = (self.deciding_term(id).ok(), Arc::clone(self.tenants.lock().get(&id)?));
         let mut known = tenant.known.lock();
-        known.take_if(|(known, _)| Some(*known) != term);
+        let is_imported = self.documents.ordered().records().is_some();
+        known.take_if(|(known, data)| Some(*known) != term || is_imported && data.do_not_call.stored.is_none());
         known.as_ref().map(|(_, data)| Arc::clone(data))
     }
 
