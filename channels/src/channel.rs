@@ -5,13 +5,14 @@
 //! The server then talks to it through [`Running`].
 
 pub(crate) mod check;
+mod sender;
 
 pub use check::{Check, Contents};
+pub use sender::Sender;
 pub use tidegate_http::Egress;
 
 use crate::TokenAuthority;
 use crate::gauges::Gauge;
-use crate::ids::derive;
 pub use crate::outbound::CampaignSupport;
 use crate::provider::{Account, HealthReport, Ports};
 use axum::extract::Request;
@@ -26,7 +27,7 @@ use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::policy;
 use tidegate_model::port::{BoxFuture, CustomerGrant, Delivery, PortError, Promise, PushAnswer, SeatPort, Undelivered};
 use tidegate_model::survey::Questions;
-use tidegate_model::{AccountId, ContactId, ConversationId, CustomerId, EventId, SeatId, TenantId};
+use tidegate_model::{AccountId, ContactId, ConversationId, CustomerId, SeatId, TenantId};
 
 /// A running channel, or why it did not start.
 pub type Started = Result<Box<dyn Running>, Box<dyn std::error::Error + Send + Sync>>;
@@ -243,15 +244,16 @@ impl Host {
 
     /// The conversation of a customer, by the channel's own address for them.
     pub fn conversation(account: &Account, customer: &str) -> ConversationId {
-        ConversationId(derive("tidegate/channel/conversation/1", &[&account.account.0.to_le_bytes(), customer.as_bytes()]))
+        tidegate_identity::internal::channel_thread(account.account, customer)
     }
 
-    /// Stores a customer's message, which starts a contact if none is open. A repeated `id` counts once.
+    /// Stores a customer's message, which starts a contact if none is open. A repeated `id` counts once. The customer is known only
+    /// by this conversation; see [`Self::message_from`].
     ///
     /// # Errors
     /// The message is not durable, and may be given again.
     pub async fn message(&self, account: &Account, conversation: ConversationId, id: &[u8], body: &[u8]) -> Result<(), PortError> {
-        let event = EventId(derive("tidegate/channel/event/1", &[&conversation.0.to_le_bytes(), id]));
+        let event = sender::message_event(conversation, id);
         let (customer, act) = (CustomerId(0), InboundAct::Message { body });
         let inbound = Inbound { account: account.account, conversation, event, customer, known_n: 0, act };
         self.ports.ingress.commit(account.tenant, inbound).await

@@ -4,20 +4,12 @@
 //! lengths make the parts unambiguous ("ab"+"c" is not "a"+"bc"), the domain keeps kinds apart. Nothing here is secret: a
 //! visitor id is (see [`crate::auth`]), and only its digest leaves this crate.
 
-use sha2::{Digest, Sha256};
+use tidegate_identity::internal::{customer_id, digest, id_in, proof_id};
 use tidegate_model::identity::Evidence;
 use tidegate_model::{AccountId, CommandId, ConversationId, CustomerId, EventId, IdentityId, SeatId, TenantId};
 
 pub(crate) fn derive(domain: &str, parts: &[&[u8]]) -> u128 {
-    let mut hash = Sha256::new();
-    for part in core::iter::once(domain.as_bytes()).chain(parts.iter().copied()) {
-        hash.update((part.len() as u64).to_le_bytes());
-        hash.update(part);
-    }
-    let digest: [u8; 32] = hash.finalize().into();
-    let mut first = [0_u8; 16];
-    first.copy_from_slice(&digest[..16]);
-    u128::from_be_bytes(first).max(1)
+    id_in(digest(domain, parts))
 }
 
 /// The conversation of a visitor on an account. `verified` visitors (named by a site's signed identity) and anonymous ones
@@ -34,13 +26,12 @@ pub fn event(account: AccountId, conversation: ConversationId, client_msg_id: &s
 
 /// The customer named by a site's signed identity, the same on every account of the tenant.
 pub fn customer(tenant: TenantId, subject: &str) -> CustomerId {
-    let wide = derive("tidegate/web/customer/1", &[&tenant.0.to_le_bytes(), subject.as_bytes()]);
-    CustomerId(((wide >> 64) as u64).max(1))
+    customer_id(tenant, subject)
 }
 
 /// What a customer proved to hold: the same wherever it was proved, and of another tenant another one.
 pub fn identity(tenant: TenantId, by: Evidence, value: &str) -> IdentityId {
-    IdentityId(derive("tidegate/identity/1", &[&tenant.0.to_le_bytes(), by.slug().as_bytes(), value.as_bytes()]))
+    proof_id(tenant, by, value)
 }
 
 /// The event of a proof that a channel gives at every visit: the machine takes it once.

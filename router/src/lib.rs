@@ -97,7 +97,8 @@ pub mod internal {
     pub use tidegate_api::internal::tool_and_form;
     pub use tidegate_api::internal::training;
     pub use tidegate_api::internal::{
-        Country, EraseRows, Erasure, Identity, Subject, erase_customer, erase_rows_with, repeat_removals,
+        Erasure, FeatureRecords, Identity, Removal, Subject, announce, attach_feature_records, erase_customer, note_removal,
+        repeat_removals,
     };
     pub use tidegate_api::internal::{Lifecycle, carry_out_deletions, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
     pub use tidegate_api::internal::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};

@@ -8,13 +8,13 @@ use std::sync::{Arc, Weak};
 use tidegate_ai_agents::internal::{Agents, Cards, FormStarter, NodeServices, Verdicts, VerdictsFeature};
 use tidegate_campaigns::internal::{Campaigns, LookAhead};
 use tidegate_channels::internal::Node;
-use tidegate_model::TenantId;
 use tidegate_model::port::PortError;
+use tidegate_model::{ConversationId, CustomerId, TenantId};
 use tidegate_planning::internal::{Sources, Workforce, forecaster};
 use tidegate_review::internal::Review;
 use tidegate_router::http::{Api, Forecaster, Problem};
-use tidegate_router::internal::{EraseRows, erase_rows_with};
-use tidegate_services::internal::{Context, Feature, Features};
+use tidegate_router::internal::{FeatureRecords, Removal, attach_feature_records};
+use tidegate_services::internal::{Context, ErasedRecords, Feature, Features};
 use tidegate_tools::internal::Tools;
 use utoipa::openapi::OpenApi;
 
@@ -82,12 +82,33 @@ pub fn openapi() -> OpenApi {
 
 /// Makes the features part of every erasure.
 pub(crate) fn erase_through(api: &Api, features: &Arc<Features>) {
-    let features = Arc::downgrade(features);
-    let erase: EraseRows = Box::new(move |tenant, customers, conversations| {
-        let features = features.upgrade().ok_or_else(|| Problem::of_port(&PortError::Closed));
+    attach_feature_records(api, Box::new(AllRecords(Arc::downgrade(features))));
+}
+
+/// Weak, because features hold the API.
+struct AllRecords(Weak<Features>);
+
+impl AllRecords {
+    fn features(&self) -> Result<Arc<Features>, Problem> {
+        self.0.upgrade().ok_or_else(|| Problem::of_port(&PortError::Closed))
+    }
+}
+
+impl FeatureRecords for AllRecords {
+    fn erase(
+        &self,
+        tenant: TenantId,
+        customers: Vec<CustomerId>,
+        conversations: Vec<ConversationId>,
+    ) -> BoxFuture<'static, Result<ErasedRecords, Problem>> {
+        let features = self.features();
         Box::pin(async move { features?.erase(tenant, &customers, &conversations).await })
-    });
-    erase_rows_with(api, erase);
+    }
+
+    fn remove(&self, tenant: TenantId, removal: Removal) -> BoxFuture<'static, Result<usize, Problem>> {
+        let features = self.features();
+        Box::pin(async move { features?.remove(tenant, &removal).await })
+    }
 }
 
 fn look_ahead(sources: &Arc<Sources>) -> LookAhead {

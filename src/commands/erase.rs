@@ -192,17 +192,19 @@ fn on_running(args: &Erase, at: &str) -> Result<Erasure, Failure> {
         Ok::<_, Failure>(ids.filter_map(|id| Some(TenantId(u32::try_from(id).ok()?))).collect::<Vec<_>>())
     };
     let tenant = if args.tenant.is_some() { tenant_of(args, &[])? } else { tenant_of(args, &known()?)? };
+    let mut body = json!({ "linked": args.linked });
+    let is_address = |name: &str| Identity::parse(name).is_some() || Identity::own(name).at_channel().is_some() || !name.contains(char::is_alphabetic);
     let whom = match &args.customer {
         Erased::Customer(customer) => format!("customers/{:016x}", customer.0),
         Erased::Conversation(conversation) => format!("conversations/{:032x}", conversation.0),
         // Only the node can read an address in all its spellings. Any other id stays out of the path, and so of proxies' logs.
-        Erased::Named(name) if Identity::parse(name).is_some() || name.starts_with("wechat:") => {
+        Erased::Named(name) if is_address(name) => {
+            body["customer_form"] = json!("own");
             format!("customers/{}", utf8_percent_encode(name, NON_ALPHANUMERIC))
         }
         Erased::Named(name) => format!("customers/{:016x}", customer_of(tenant, name).0),
     };
-    let body = json!({ "linked": args.linked }).to_string().into_bytes();
-    let answer = ask(&node, "POST", &format!("/v1/tenants/{}/{whom}/erase", tenant.0), body, 200)?;
+    let answer = ask(&node, "POST", &format!("/v1/tenants/{}/{whom}/erase", tenant.0), body.to_string().into_bytes(), 200)?;
     Ok(Erasure::of(tenant, &answer))
 }
 

@@ -20,7 +20,8 @@ pub const BALANCED: &str = "(package(tidegate-browser) | package(tidegate) & tes
     - test(/^(journey|workforce)::|^settings::(people_and_answers|every_tab)|^console::a_supervisor_steps_into|a_task_starts_at_its_time/) \
     - test(/^controls::workforce::|^ai_replay::nightly::/)";
 pub const FUZZ: &str = "package(tidegate-fuzz)";
-pub const UPGRADE: &str = "package(tidegate) & test(/^serve::(clients::compat|cluster::rolling|shards::upgrade)::nightly::/)";
+pub const UPGRADE: &str =
+    "package(tidegate) & test(/^serve::(clients::compat|cluster::rolling|cluster::records|shards::upgrade)::nightly::/)";
 pub const STALE_LEADER: &str = "package(tidegate) & test(/^serve::cluster::stale::/)";
 pub(crate) const STORMS: &str = "package(tidegate-wire) & test(storms_lose_and_repeat_nothing)";
 pub const PRODUCT: &str = "package(tidegate) & test(/^product::nightly::/)";

@@ -190,7 +190,7 @@ pub const PARTS: &[Part] = &[
     seeds!("seeds-channels", 10, "channels answers ai model-client email voice media http", "channels and AI agents with more seeds"),
     seeds!("seeds-replica", 100, "replica rig wire remote", "replication and transport with more seeds"),
     long("seeds-transport", 110, "wire", "QUIC links through many simulated runs of network faults", Nextest(|| filters::STORMS.into(), |mut nextest| nextest.run())).reading(Crates),
-    seeds!("seeds-store", 15, "store cipher history", "the stores with millions of keys"),
+    seeds!("seeds-store", 15, "store cipher identity history", "the stores with millions of keys"),
     seeds!("seeds-router", 40, "router cell cluster node webhook diagnostics people api", "the router with more seeds"),
     long("seeds-node", 120, "tidegate server listener feature services ai-agents campaigns planning review tools node api history drill email voice", "the end-to-end tests that the gate leaves out; with --full, all at full count", Nextest(|| filters::beyond_the_gate(&filters::of_crates("tidegate server listener drill")), |mut nextest| nextest.run())),
     long("jieba", 3, "answers", "Chinese FAQs with the optional dictionary", Work::Tests(suites::jieba)).reading(Crates),

@@ -40,9 +40,9 @@ pub struct AccountMail {
     pub footer: String,
 }
 
-/// The mailboxes that this node sends for, by name. Clones share them.
+/// The mailboxes that this node sends for. Clones share them.
 #[derive(Clone, Default)]
-pub(crate) struct Senders(Arc<Mutex<HashMap<String, Weak<Leader>>>>);
+pub(crate) struct Senders(Arc<Mutex<HashMap<(TenantId, AccountId), Weak<Leader>>>>);
 
 impl Senders {
     pub(crate) fn insert(&self, leader: &Arc<Leader>) {
@@ -50,13 +50,13 @@ impl Senders {
         if all.len().is_power_of_two() {
             all.retain(|_, other| other.strong_count() > 0);
         }
-        all.insert(leader.mailbox.account.name.clone(), Arc::downgrade(leader));
+        all.insert((leader.mailbox.account.tenant, leader.mailbox.account.account), Arc::downgrade(leader));
     }
 }
 
 /// Makes one attempt, within the mailbox's rates. None unless this node sends for the mailbox.
 pub fn send_account_mail(email: &Email, account: &Account, mail: AccountMail) -> Option<BoxFuture<Result<(), String>>> {
-    let leader = email.senders.0.lock().get(&account.name)?.upgrade().filter(|leader| leader.mailbox.has_number_of(account))?;
+    let leader = email.senders.0.lock().get(&(account.tenant, account.account))?.upgrade()?;
     Some(Box::pin(async move { leader.send_account_mail(mail).await }))
 }
 

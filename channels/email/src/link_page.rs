@@ -34,7 +34,7 @@ impl Link {
         let tag = self.key(mailbox).lock(NONCE, &mailbox.account.tenant.0.to_le_bytes(), &mut content);
         content.extend(tag);
         let token = BASE64URL_NOPAD.encode(&content);
-        format!("{}/v1/callbacks/{}?{}{token}", base.trim_end_matches('/'), mailbox.account.name, self.parameter)
+        format!("{}/v1/callbacks/{}?{}{token}", base.trim_end_matches('/'), mailbox.public_id(), self.parameter)
     }
 
     /// None unless the mailbox's tenant made the link.

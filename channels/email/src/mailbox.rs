@@ -37,7 +37,7 @@ pub(crate) struct Mailboxes {
     inboxes: ChatInboxes,
     tenants: RwLock<HashMap<TenantId, Vec<Arc<Mailbox>>>>,
     /// Names are unique on the node.
-    names: RwLock<HashMap<String, TenantId>>,
+    public_ids: RwLock<HashMap<String, Account>>,
     readers_turn: Arc<tokio::sync::Mutex<()>>,
 }
 
@@ -89,8 +89,13 @@ pub struct Memory {
 
 impl Mailboxes {
     pub(crate) fn new(registry: &Registry, inboxes: &ChatInboxes) -> Arc<Self> {
-        let (tenants, names, readers_turn) = Default::default();
-        Arc::new(Self { registry: Arc::clone(registry), inboxes: inboxes.clone(), tenants, names, readers_turn })
+        Arc::new(Self {
+            registry: Arc::clone(registry),
+            inboxes: inboxes.clone(),
+            tenants: RwLock::default(),
+            public_ids: RwLock::default(),
+            readers_turn: Arc::default(),
+        })
     }
 
     /// A mailbox that is ready for [`Self::insert`].
@@ -133,15 +138,13 @@ impl Mailboxes {
 
     /// Adds a mailbox, or replaces the one with its account.
     pub(crate) fn insert(&self, mailbox: &Arc<Mailbox>) {
-        self.names.write().insert(mailbox.account.name.clone(), mailbox.account.tenant);
+        self.public_ids.write().insert(mailbox.public_id().to_owned(), mailbox.account.clone());
         replace(self.tenants.write().entry(mailbox.account.tenant).or_default(), mailbox);
     }
 
     pub(crate) fn remove(&self, account: &Account) {
-        let (mut names, mut tenants) = (self.names.write(), self.tenants.write());
-        if names.get(&account.name) == Some(&account.tenant) {
-            names.remove(&account.name);
-        }
+        self.public_ids.write().retain(|_, own| own != account);
+        let mut tenants = self.tenants.write();
         let own = tenants.entry(account.tenant).or_default();
         own.retain(|mailbox| mailbox.account.account != account.account);
         if own.is_empty() {
@@ -157,10 +160,10 @@ impl Mailboxes {
         self.tenants.read().get(&tenant)?.iter().find(|mailbox| mailbox.account.name == name).cloned()
     }
 
-    /// The mailbox with this name, whoever has it.
-    pub(crate) fn named(&self, name: &str) -> Option<Arc<Mailbox>> {
-        let tenant = *self.names.read().get(name)?;
-        self.get(tenant, name)
+    /// The mailbox with this public id, whoever has it.
+    pub(crate) fn named(&self, public_id: &str) -> Option<Arc<Mailbox>> {
+        let account = self.public_ids.read().get(public_id)?.clone();
+        self.get(account.tenant, &account.name).filter(|mailbox| mailbox.public_id() == public_id)
     }
 }
 
@@ -173,6 +176,10 @@ pub(crate) fn replace(list: &mut Vec<Arc<Mailbox>>, mailbox: &Arc<Mailbox>) {
 }
 
 impl Mailbox {
+    pub(crate) fn public_id(&self) -> &str {
+        self.settings.public_id.as_deref().unwrap_or(&self.account.name)
+    }
+
     pub(crate) fn has_number_of(&self, account: &Account) -> bool {
         (self.account.tenant, self.account.account) == (account.tenant, account.account)
     }

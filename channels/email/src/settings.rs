@@ -13,8 +13,11 @@ use tidegate_channels::channel::{Contents, Egress};
 #[schemars(rename = "Mailbox")]
 #[non_exhaustive]
 pub struct Settings {
-    /// A name for status, metrics and URLs. Must be unique on the node.
+    /// Its name within the tenant.
     pub name: String,
+    /// The last part of its URLs, unique on the node; defaults to `name`. Over the API, one is chosen if another tenant has the name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub public_id: Option<String>,
     /// Account number, from 1; must be unique among the tenant's inboxes and accounts.
     #[schemars(range(min = 1))]
     pub account: u32,
@@ -61,7 +64,7 @@ pub struct Settings {
     pub imap: Option<Imap>,
     /// Receive mail by SMTP or LMTP.
     pub smtp: Option<Listener>,
-    /// Receive mail at `POST /v1/mail/NAME`. The file's first line is the token, 32 bytes or more.
+    /// Receive mail at `POST /v1/mail/PUBLIC_ID`. The file's first line is the token, 32 bytes or more.
     pub post_token_file: Option<PathBuf>,
     /// How replies leave.
     pub send: Sending,

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_identity::internal::Identity;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::limits::BODY_BYTES_MAX;
@@ -83,12 +84,12 @@ impl Recipients {
 
     /// The same customer as in their calls or e-mails, so that one erasure or block covers all of them.
     fn customer(&self, address: &str) -> CustomerId {
-        let subject = match self.kind {
-            MessageKind::Email => address.to_lowercase(),
-            MessageKind::Sms | MessageKind::WhatsApp => format!("tel:{address}"),
-            MessageKind::WeChat => format!("wechat:{address}"),
+        let identity = match self.kind {
+            MessageKind::Email => Identity::Email(address.to_lowercase()),
+            MessageKind::Sms | MessageKind::WhatsApp => Identity::Phone(address.to_owned()),
+            MessageKind::WeChat => Identity::External(format!("wechat:{address}")),
         };
-        ids::customer(self.tenant, &subject)
+        identity.customer_id(self.tenant)
     }
 
     /// The customer of an attempt whose replies would join `thread`.

@@ -32,6 +32,7 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_http::Egress;
+use tidegate_identity::internal::{Identity, is_e164};
 use tidegate_model::limits::ADDRESS_BYTES_MAX;
 use tidegate_model::port::{BoxFuture, Delivery, FileFacts, Promise, PushAnswer, Undelivered};
 use tidegate_model::{ConversationId, CustomerId, Millis};
@@ -140,7 +141,7 @@ impl Inner {
         let Event { id: mut provider_id, customer, conversation: thread, name, at_s, mut said, kept } = entry.event;
         // A group's thread is nobody's.
         let number = self.number_of(&customer).filter(|_| thread == customer && !matches!(said, Said::Undelivered { .. }));
-        let sender = number.map_or(CustomerId::NONE, |number| crate::ids::customer(self.account.tenant, &format!("tel:{number}")));
+        let sender = number.map_or(CustomerId::NONE, |number| number.customer_id(self.account.tenant));
         let mut thread = conversation(account, &thread);
         if said.is_there() {
             // A provider's clock that runs ahead must not lengthen anything.
@@ -174,15 +175,13 @@ impl Inner {
         Some(provider::Event { conversation: thread, event, customer: sender, at_s: 0, name, said })
     }
 
-    /// The number in E.164 that a sender's address is, if it is one. Only WhatsApp leaves out the plus.
-    fn number_of(&self, address: &str) -> Option<String> {
+    /// The number that a sender's address is, if it is one. Only WhatsApp leaves out the plus.
+    fn number_of(&self, address: &str) -> Option<Identity> {
         let is_bare =
             self.sending().and_then(|sending| sending.campaign.as_ref()).is_some_and(|rules| rules.kind == MessageKind::WhatsApp);
         let address = address.strip_prefix("whatsapp:").unwrap_or(address);
         let digits = address.strip_prefix('+').or(is_bare.then_some(address))?;
-        let is_number =
-            (7..=15).contains(&digits.len()) && !digits.starts_with('0') && digits.bytes().all(|byte| byte.is_ascii_digit());
-        is_number.then(|| format!("+{digits}"))
+        Some(format!("+{digits}")).filter(|number| is_e164(number)).map(Identity::Phone)
     }
 
     async fn ask(&self, call: ApiRequest) -> Result<Answered, NoAnswer> {

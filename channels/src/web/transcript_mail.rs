@@ -15,7 +15,8 @@ use tidegate_model::port::BoxFuture;
 /// The query by which a mailbox knows this request among its callbacks.
 pub const TRANSCRIPT_QUERY: &str = "transcript";
 
-/// Answers a request to `/v1/callbacks/NAME` where that account runs. The server adds it to each request.
+/// Answers a request to `/v1/callbacks/NAME` where that account runs. The server adds it to each request. If a request has a tenant
+/// as an extension, the name is the one within that tenant.
 #[derive(Clone)]
 pub struct Callbacks(pub Arc<dyn Fn(Request) -> BoxFuture<Response> + Send + Sync>);
 
@@ -28,7 +29,7 @@ pub(crate) async fn email_transcript(State(web): State<Arc<WebService>>, headers
     let Some((mailbox, callbacks)) = mailbox.zip(request.extensions().get::<Callbacks>().cloned()) else {
         return Err(Problem::of("forbidden", "this inbox does not send transcripts"));
     };
-    let mut passed = Request::post(format!("/v1/callbacks/{mailbox}?{TRANSCRIPT_QUERY}"));
+    let mut passed = Request::post(format!("/v1/callbacks/{mailbox}?{TRANSCRIPT_QUERY}")).extension(admission.grant.tenant);
     if let Some(token) = headers.get(header::AUTHORIZATION) {
         passed = passed.header(header::AUTHORIZATION, token);
     }

@@ -1,10 +1,10 @@
 //! The forms of a phone number, and the customer behind it.
 
 use crate::settings::Settings;
+use phonenumber::Mode;
 use phonenumber::country::Id;
 use phonenumber::metadata::DATABASE;
-use phonenumber::{Mode, PhoneNumber};
-use tidegate_channels::ids;
+use tidegate_identity::internal::{Country, Identity};
 use tidegate_model::{CustomerId, TenantId};
 
 impl Settings {
@@ -15,9 +15,9 @@ impl Settings {
 
     /// The E.164 form of a national number, if the line has a country. Any other number stays as it is.
     pub(crate) fn international(&self, number: &str) -> String {
-        let country = self.country().filter(|_| number.bytes().all(|byte| byte.is_ascii_digit()));
-        let valid = country.and_then(|country| phonenumber::parse(Some(country), number).ok()).filter(PhoneNumber::is_valid);
-        valid.map_or_else(|| number.to_owned(), |valid| valid.format().mode(Mode::E164).to_string())
+        let country = self.country.as_deref().filter(|_| number.bytes().all(|byte| byte.is_ascii_digit()));
+        let valid = country.and_then(|country| Identity::phone(number, Country::of(country).ok()).ok());
+        valid.map_or_else(|| number.to_owned(), |valid| valid.text())
     }
 
     /// A whole number in E.164 form, and as it is dialled in the line's country. Its range need not be known to be in use.
@@ -49,8 +49,7 @@ impl Settings {
         if number.is_empty() {
             return CustomerId::NONE;
         }
-        let number = self.international(number);
         // Anybody can claim a caller ID, so it must never name a customer who has signed in.
-        ids::customer(tenant, &format!("tel:{number}"))
+        Identity::Phone(self.international(number)).customer_id(tenant)
     }
 }

@@ -16,13 +16,13 @@ pub use tidegate_people::oidc;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::http::erase::{EraseRows, Erasure, Subject, erase_customer, erase_rows_with};
+    pub use crate::http::erase::{Erasure, Subject, erase_customer};
     pub use crate::http::jobs::{carry_out_deletions, notify_absent_agents, server_api};
     pub use crate::http::mail_sign_in::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};
     pub use crate::http::mounted::mount;
-    pub use crate::http::removals::repeat_removals;
+    pub use crate::http::removals::{FeatureRecords, attach_feature_records, note_removal, repeat_removals};
     pub use crate::http::workplace::tool_and_form;
-    pub use tidegate_people::internal::{Country, Identity};
+    pub use tidegate_people::internal::{Identity, Removal, announce};
     pub use tidegate_people::internal::{Lifecycle, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
     pub use tidegate_people::internal::{Mail, Mailbox, Mailer};
     pub use tidegate_people::internal::{enforce_blocks, first_administrator_code};

@@ -76,6 +76,7 @@ pub mod internal {
     pub use crate::tenant::behaviours::{behaviour_progress, ended_contact, unfinished_behaviours};
     pub use crate::tenant::campaign::{attempt, campaign_pacer, campaigns, is_campaign_contact, whole_ledger};
     pub use crate::tenant::capacity::free_units;
+    pub use crate::tenant::identity::holders_of;
     pub use crate::tenant::mail::mail_accounts;
 
     /// The latest entry that a tenant has begun to handle.

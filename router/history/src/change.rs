@@ -53,6 +53,8 @@ pub(crate) enum What {
     },
     /// An agent is removed from a seat, after so many others.
     Removed(SeatId, u32),
+    /// The name of such an agent is erased.
+    ErasedAgent(SeatId, u32),
     Account(AccountId, String),
     Symbols(Vec<String>),
     /// A new policy moves each open contact to the heir of its queue, or else to the default queue.
@@ -154,6 +156,7 @@ fn accepted(input: Input<'_>) -> Option<What> {
         Input::Admin(Admin::Names { names }) => {
             Some(What::Symbols(names.split(|byte| *byte == 0xff).map(|name| String::from_utf8_lossy(name).into()).collect()))
         }
+        Input::Admin(Admin::EraseAgent { seat, removals }) => Some(What::ErasedAgent(seat, removals)),
         Input::Admin(Admin::Clock { offset_ms }) => Some(What::Clock(offset_ms)),
         _ => None,
     }

@@ -87,6 +87,8 @@ pub(crate) struct Changed<'a> {
     pub agents: BTreeSet<SeatId>,
     /// With the number of agents who were removed from the seat before.
     pub removed: Vec<(SeatId, u32, FormerAgent)>,
+    /// Former agents, by the same two numbers.
+    pub erased_agents: Vec<(SeatId, u32)>,
     pub items: Vec<NewItem<'a>>,
     /// Finished periods: since, agent, until.
     pub periods: Vec<(Timestamp, SeatId, Timestamp, State)>,
@@ -230,6 +232,7 @@ impl Open {
                 changed.removed.push((*seat, *removals, former));
                 changed.agents.insert(*seat);
             }
+            What::ErasedAgent(seat, removals) => changed.erased_agents.push((*seat, *removals)),
             What::Account(account, name) => drop(changed.labels.insert(("account", account.0.into()), name)),
             What::Symbols(names) => changed.labels.extend(names.iter().map(|name| (("symbol", symbol(name)), name.as_str()))),
             What::Queues { heirs, default } => self.follow_queues(|queue| *heirs.get(&queue).unwrap_or(default), changed),

@@ -108,6 +108,12 @@ pub(crate) fn write(shared: &Shared, db: &mut Db, tenant: TenantId, open: &Open,
         .iter()
         .map(|(seat, removals, agent)| params![tenant.0, seat.0, *removals, storable(&agent.name), agent.is_ai, agent.removed_at]);
     db.run_all("INSERT INTO former_agent VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT DO NOTHING", &removed.collect::<Vec<_>>())?;
+    // A number in place of the name keeps their rows in reports apart from other agents'.
+    let erased = changed
+        .erased_agents
+        .iter()
+        .map(|(seat, removals)| params![tenant.0, seat.0, *removals, format!("#{}-{removals}", seat.0)]);
+    db.run_all("UPDATE former_agent SET name = ?4 WHERE tenant = ?1 AND seat = ?2 AND removals = ?3", &erased.collect::<Vec<_>>())?;
     let periods =
         changed.periods.iter().map(|(since, seat, until, (state, why))| params![tenant.0, *since, seat.0, *until, *state, why.0]);
     db.insert_new("agent_state", periods)?;

@@ -29,7 +29,7 @@ use crate::internal::campaign::CampaignId;
 use crate::limits::Limits;
 use crate::mail::{Mail, Origin};
 use crate::name::{ClassName, Level, QueueName, ReasonName, SkillName, TagName};
-use crate::output::{About, Gravity, Role};
+use crate::output::{About, CustomerChange, Gravity, Role};
 use crate::provider::Undelivered;
 use crate::survey::Word;
 use crate::time::{Millis, Timestamp};
@@ -159,6 +159,8 @@ mod kind {
     pub const DELETE: u8 = 72;
     pub const CLOSE_ACCOUNT: u8 = 73;
     pub const CAMPAIGN: u8 = 74;
+    pub const CUSTOMER: u8 = 75;
+    pub const ERASE_AGENT: u8 = 76;
     // Customers' acts go on here.
     pub const CALL: u8 = 80;
     pub const RECORDING: u8 = 81;
@@ -424,6 +426,14 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
                 w.head(tenant, kind::CAMPAIGN, 0, 0, 0, campaign.0);
                 w.campaign(act);
             }
+            Admin::Customer { change, customer, conversation } => {
+                w.head(tenant, kind::CUSTOMER, 0, conversation.0, 0, customer.0);
+                w.out.push(*change as u8);
+            }
+            Admin::EraseAgent { seat, removals } => {
+                w.head(tenant, kind::ERASE_AGENT, 0, u128::from(seat.0), 0, 0);
+                w.u32(*removals);
+            }
             Admin::Names { names } => {
                 w.head(tenant, kind::NAMES, 0, 0, 0, 0);
                 w.out.extend_from_slice(names);
@@ -597,6 +607,11 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
             Input::Admin(Admin::CloseAccount { account: AccountId(account) })
         }
         kind::CAMPAIGN => r.campaign()?.input(CampaignId(argument)),
+        kind::CUSTOMER => {
+            let change = r.one_of(&CustomerChange::ALL)?;
+            Input::Admin(Admin::Customer { change, customer: CustomerId(argument), conversation: ConversationId(key) })
+        }
+        kind::ERASE_AGENT => Input::Admin(Admin::EraseAgent { seat: SeatId(narrow(key)?), removals: r.u32()? }),
         kind::NAMES => Input::Admin(Admin::Names { names: r.rest() }),
         kind::VERSION => {
             let version = u32::try_from(argument).map_err(|_| CodecError::Field { offset: 56 })?;

@@ -16,7 +16,7 @@ pub use crate::internal::campaign::CampaignChange;
 use crate::limits::{Limits, REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
 use crate::mail::{Mail, Origin};
 use crate::name::{ClassName, Level, QueueName, ReasonName, SkillName, TagName};
-use crate::output::{About, Gravity, HandOver, HandOverReason, Role};
+use crate::output::{About, CustomerChange, Gravity, HandOver, HandOverReason, Role};
 use crate::provider::Undelivered;
 use crate::survey::Word;
 use crate::time::{Millis, Timestamp};
@@ -580,6 +580,22 @@ pub enum Admin<'a> {
     },
     /// Changes an outbound campaign. Only the server logs it, from version 10 of the deciding code.
     Campaign(CampaignChange<'a>),
+    /// Gives a change of a customer its place among the events. It changes no state. From version 11 of the deciding code.
+    Customer {
+        /// What has happened.
+        change: CustomerChange,
+        /// Their id or their record's; none if a conversation is named.
+        customer: CustomerId,
+        /// The conversation that it is about, if any.
+        conversation: ConversationId,
+    },
+    /// Has every history forget the name of an agent who was removed. From version 11 of the deciding code.
+    EraseAgent {
+        /// The seat that they had.
+        seat: SeatId,
+        /// How many agents were removed from it before them.
+        removals: u32,
+    },
 }
 
 /// An input with its tenant: what a producer hands to the cell.

@@ -5,6 +5,7 @@
 //! definition of parity between the live node and the twin.
 
 mod chain;
+mod customer;
 mod explained;
 mod gravity;
 mod handover;
@@ -14,6 +15,7 @@ mod progress;
 mod wake;
 
 pub use chain::{Chain, Swift, Words};
+pub use customer::CustomerChange;
 pub use explained::About;
 pub use gravity::Gravity;
 pub use handover::{HandOver, HandOverReason};
@@ -22,7 +24,7 @@ pub use moved::Moved;
 pub use progress::{Progress, RequeueReason};
 pub use wake::Wake;
 
-use crate::ids::{AccountId, ClaimId, ContactId, ConversationId, EffectId, OfferId, SeatId, Seq};
+use crate::ids::{AccountId, ClaimId, ContactId, ConversationId, CustomerId, EffectId, OfferId, SeatId, Seq};
 use crate::name::{QueueName, ReasonName};
 use crate::record::{ContactRecord, DecisionRecord};
 use crate::time::{Millis, Timestamp};
@@ -123,6 +125,15 @@ pub enum Output {
         at: Timestamp,
         /// What happened.
         progress: Progress,
+    },
+    /// Something has happened to a customer outside the log.
+    Customer {
+        /// What.
+        change: CustomerChange,
+        /// Their id or their record's; none if a conversation is named.
+        customer: CustomerId,
+        /// The conversation that it is about, if any.
+        conversation: ConversationId,
     },
 }
 
@@ -526,6 +537,12 @@ impl Output {
                 chain.word(contact.0);
                 chain.word(at.0);
                 progress.fold(chain);
+            }
+            Self::Customer { change, customer, conversation } => {
+                chain.word(14);
+                chain.word(*change as u64);
+                chain.word(customer.0);
+                chain.wide(conversation.0);
             }
             Self::Moved(moved) => {
                 chain.word(12);

@@ -4,12 +4,12 @@
 //! only from people who could reset that user anyway, and never from the request for a reset.
 
 use crate::administration::Administration;
-use crate::customers::identity::Identity;
 use crate::error::Error;
 use crate::mailer::{Mail, Mailbox, Mailer};
 use crate::users::{NODE, User, hash_of, new_code};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
+use tidegate_identity::internal::Identity;
 use tidegate_model::TenantId;
 use tidegate_store::auth::Role;
 

@@ -165,6 +165,16 @@ impl Administration {
         self.write_user(&user.login.clone(), user.tenant, move |now| if now == before { Ok(Some(user)) } else { Err(TAKEN) }).await
     }
 
+    /// Removes the users who were only this agent, who has left. Returns how many.
+    pub async fn remove_logins(&self, agent: AgentKey) -> Result<usize, Error> {
+        let mut users = self.stored_users(Some(agent.tenant));
+        users.retain(|user| agent_of(user) == Some(agent) && user.is_only_agent());
+        for user in &users {
+            self.delete_user(user).await?;
+        }
+        Ok(users.len())
+    }
+
     /// Empty if the agent has none.
     pub fn agent_attributes(&self, agent: AgentKey) -> Map<String, Value> {
         let key = agent.seat.0.to_string();

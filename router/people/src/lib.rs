@@ -37,6 +37,7 @@ mod sign_in;
 mod switching;
 mod templates;
 mod tenants;
+mod token_creators;
 mod totp;
 mod users;
 
@@ -47,10 +48,11 @@ pub mod internal {
     pub use crate::administration::{Administration, AgentKey, DEFAULT_SESSION_S, SignInRules, TotpRule};
     pub use crate::agents::LoginChange;
     pub use crate::customers::erase::{ERASED_REASON, ErasurePlan};
-    pub use crate::customers::identity::{Country, EMAIL_BYTES_MAX, Identity};
+    pub use crate::customers::events::announce;
     pub use crate::customers::index::{customers_and_blocks, enforce_blocks};
     pub use crate::customers::list::Listing;
-    pub use crate::customers::{Customer, Derive, Details, Directory, Record, RecordState};
+    pub use crate::customers::sources::Sources;
+    pub use crate::customers::{Customer, Details, Directory, Record, RecordState};
     pub use crate::deletion::{LifecycleChanges, RemoveFromServer};
     pub use crate::error::{Conflict, Error, SeatError};
     pub use crate::first_administrator::first_administrator_code;
@@ -72,6 +74,7 @@ pub mod internal {
     pub use crate::templates::{TEMPLATES, Template};
     pub use crate::tenants::{FirstPolicy, TenantSummary};
     pub use crate::users::{LOGIN_PATTERN, LOGIN_RULE, User, is_name, login_of};
+    pub use tidegate_identity::internal::{Country, EMAIL_BYTES_MAX, Identity};
 
     /// Gives a provider another map of roles. Open sessions stay open.
     pub fn replace_role_map(provider: &crate::oidc::Provider, map: Vec<crate::oidc::RoleOf>) {

@@ -1,4 +1,4 @@
-//! A record of each erasure and each removed user or agent, so that a node that is restored from an older backup repeats it.
+//! A record of each erasure and removal, so that a node that is restored from an older backup repeats it.
 
 use crate::administration::Administration;
 use crate::error::Error;
@@ -10,7 +10,7 @@ use tidegate_model::TenantId;
 use tidegate_store::internal::records::{BodyKey, Row, Step};
 
 /// What was removed, by the ids that it had then. Its serialised form is stored.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Removal {
     /// A customer.
@@ -37,6 +37,25 @@ pub enum Removal {
         seat: u64,
         /// How many agents had been removed from it before.
         removals: u32,
+    },
+    /// What was left of a removed agent.
+    FormerAgent {
+        /// The seat that they had.
+        seat: u64,
+        /// How many agents had been removed from it before.
+        removals: u32,
+    },
+    /// The addresses, attributes and answers of a campaign's row.
+    CampaignRow {
+        /// The campaign's id.
+        campaign: u32,
+        /// The row's number.
+        row: u32,
+    },
+    /// An API token that was revoked.
+    Token {
+        /// Its id.
+        id: String,
     },
 }
 
@@ -91,6 +110,12 @@ impl Administration {
             Some(user) => self.delete_user(&user).await,
             None => Ok(()),
         }
+    }
+
+    /// Revokes a token again, if the backup had it.
+    pub async fn repeat_revocation(&self, id: &str) -> Result<(), Error> {
+        let is_known = self.issuer().is_ok_and(|issuer| issuer.tokens.view(id).is_some());
+        if is_known { self.end_token(id).await } else { Ok(()) }
     }
 
     /// Keeps a removal that has been repeated as any other.

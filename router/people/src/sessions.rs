@@ -81,7 +81,7 @@ impl Administration {
         }
     }
 
-    /// Ends the sessions of one membership: its API tokens, and the desk tokens of its seats.
+    /// Ends the sessions of one membership: its API tokens, and the desk tokens of its seats and of those that it has opened.
     pub(crate) async fn end_sessions(&self, user: &User) -> Result<(), Error> {
         if !user.has_joined {
             return Ok(());
@@ -90,8 +90,8 @@ impl Administration {
             return self.end_sessions_at(home, user).await;
         }
         let tokens = self.issuer().map(|issuer| issuer.tokens.list()).unwrap_or_default();
-        let (name, now) = (user.session_name(), self.documents()?.now_ms());
-        let names = [name, format!("oidc:{}", user.login)];
+        let now = self.documents()?.now_ms();
+        let names = user.session_names();
         let own = tokens.iter().filter(|token| names.contains(&token.name) && token.tenant == user.tenant);
         for token in own.filter(|token| token.revoked_ms.is_none() && now < token.expires_ms) {
             self.end_token(&token.id).await?;
@@ -99,7 +99,7 @@ impl Administration {
         for agent in user.agents().into_iter().filter(|agent| self.knows_tenant(agent.tenant)) {
             self.revoke_seat(agent).await?;
         }
-        Ok(())
+        self.end_drawn_tokens(user).await
     }
 
     /// Records what somebody has done for themselves. A tenant's records go to its shard, where its administrators read them.

@@ -126,6 +126,11 @@ impl User {
     pub(crate) fn session_name(&self) -> String {
         format!("{SESSION}{}", self.login)
     }
+
+    /// With that of a session by single sign-on.
+    pub(crate) fn session_names(&self) -> [String; 2] {
+        [self.session_name(), format!("oidc:{}", self.login)]
+    }
 }
 
 impl Administration {

@@ -30,7 +30,7 @@ pub mod internal {
     pub use crate::events::store::remove_events;
     pub use crate::keys::expiry::keys_after;
     pub use crate::keys::records::{
-        Opened, customer_of, is_record_key, open_record, record_key, seal_in_conversation, seal_record,
+        Opened, customer_of, erase_alone, is_record_key, open_record, record_key, seal_in_conversation, seal_record,
     };
     pub use crate::keys::shared::{blank_key, is_blank_key};
 

@@ -4,7 +4,8 @@ use super::error::{Error, Result, Text, shown, text};
 use icu_normalizer::ComposingNormalizerBorrowed;
 use phonenumber::metadata::DATABASE;
 use serde::{Deserialize, Serialize};
-use tidegate_router::internal::{Country, Identity};
+use tidegate_identity::internal::{Country, Identity};
+use tidegate_model::{CustomerId, TenantId};
 use utoipa::ToSchema;
 
 /// No address is longer, however it is written.
@@ -31,6 +32,16 @@ impl Channel {
             written if written.starts_with('o') && written.len() > 20 => Self::Wechat,
             _ => Self::Voice,
         }
+    }
+
+    /// The customer at a normalised address, as the channels derive it.
+    pub(crate) fn customer_at(self, tenant: TenantId, address: &str) -> CustomerId {
+        let identity = match self {
+            Self::Voice | Self::Sms | Self::Whatsapp => Identity::Phone(address.to_owned()),
+            Self::Email => Identity::Email(address.to_lowercase()),
+            Self::Wechat => Identity::External(format!("wechat:{address}")),
+        };
+        identity.customer_id(tenant)
     }
 }
 

@@ -2,6 +2,7 @@
 
 use crate::accounts::{Account, Accounts, Available};
 use crate::data::{self, Data};
+use crate::error::Language;
 use crate::forecast::{self, Forecasts, LookAhead};
 use crate::leader::Calls;
 use crate::lists::{self, Lists};
@@ -17,8 +18,9 @@ use tidegate_feature::internal::{Job, JobRunner, Route, RouteGroup};
 use tidegate_http::Problem;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{ConversationId, CustomerId, Millis, TenantId, Timestamp};
+use tidegate_router::internal::Removal;
 use tidegate_router::node::Cells;
-use tidegate_services::internal::{Context, ErasedRecords, Feature};
+use tidegate_services::internal::{Context, ErasedRecords, Feature, problem};
 use tidegate_sim::internal::ahead::LiveCampaign;
 
 /// A node's part.
@@ -51,7 +53,7 @@ impl Campaigns {
         Arc::new(Self {
             leader,
             forecasts: Arc::new(Forecasts::new(store.clone(), accounts.clone(), cells.clone(), look_ahead)),
-            lists: Arc::new(Lists { store: store.clone(), accounts: accounts.clone() }),
+            lists: Arc::new(Lists { store: store.clone(), accounts: accounts.clone(), api: context.api.clone() }),
             routes: Arc::new(Routes { store, accounts, runner, cells, epoch }),
         })
     }
@@ -123,6 +125,14 @@ impl Feature for Campaigns {
             return Box::pin(std::future::ready(Ok(Vec::new())));
         }
         removal::erase_rows(self.leader.clone(), tenant, customers, conversations)
+    }
+
+    fn remove(self: Arc<Self>, tenant: TenantId, removal: &Removal) -> BoxFuture<Result<usize, Problem>> {
+        let row = if let Removal::CampaignRow { campaign, row } = *removal { Some([campaign, row]) } else { None };
+        Box::pin(async move {
+            let Some(row) = row.filter(|_| self.lists.store.has_data(tenant)) else { return Ok(0) };
+            self.leader.call(tenant, removal::ERASE_ROW, &row).await.map_err(|error| problem(&error, Language::English))
+        })
     }
 
     fn pause(self: Arc<Self>) -> BoxFuture<()> {

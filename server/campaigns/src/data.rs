@@ -28,6 +28,8 @@ pub(crate) struct Data {
     pub(crate) last_id: u32,
     pub(crate) campaigns: BTreeMap<u32, Arc<Campaign>>,
     pub(crate) do_not_call: List,
+    /// The addresses that have opted out in the change under way.
+    pub(crate) opted_out: Vec<String>,
 }
 
 /// `stopped` is final. A `finished` campaign has no row left, and is `paused` again when it gets more.
@@ -155,7 +157,11 @@ impl Data {
 
     /// Puts an address on the do-not-call list, and returns whether it is new there.
     pub(crate) fn list(&mut self, address: &str, source: Source, now_ms: u64) -> Result<bool> {
-        self.do_not_call.add(address, source, now_ms)
+        let is_new = self.do_not_call.add(address, source, now_ms)?;
+        if is_new && !matches!(source, Source::Api | Source::Import) {
+            self.opted_out.push(address.to_owned());
+        }
+        Ok(is_new)
     }
 
     pub(crate) fn unlist(&mut self, address: &str) {

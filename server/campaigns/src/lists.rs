@@ -16,6 +16,8 @@ use std::sync::Arc;
 use tidegate_feature::internal::{Access, FORWARDED_BYTES_MAX, Paging, Route};
 use tidegate_http::schema::any_text;
 use tidegate_router::auth::Permission;
+use tidegate_router::http::Api;
+use tidegate_router::internal::{Removal, note_removal};
 use tidegate_services::internal::wall_ms;
 use utoipa::ToSchema;
 
@@ -24,6 +26,7 @@ const PAGE_ROWS_MAX: usize = 1_000;
 pub(super) struct Lists {
     pub(super) store: Arc<Store>,
     pub(super) accounts: Arc<Accounts>,
+    pub(super) api: Api,
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -192,12 +195,15 @@ async fn get_row(lists: Arc<Lists>, request: Request, _: NoBody) -> Result<RowVi
 }
 
 async fn erase_row(lists: Arc<Lists>, request: Request, _: NoBody) -> Result<NoContent> {
-    let erased = lists.store.change(request.tenant, move |data| {
+    let tenant = request.tenant;
+    let erased = lists.store.change(tenant, move |data| {
         let campaign = data.campaign_mut(request.required("campaign")?)?;
-        campaign.update(row_of(campaign, &request)?.number, |row| row.erase(wall_ms()));
-        Ok(NoContent)
+        let row = row_of(campaign, &request)?.number;
+        campaign.update(row, |row| row.erase(wall_ms()));
+        Ok(Removal::CampaignRow { campaign: campaign.id, row })
     });
-    erased.await
+    note_removal(&lists.api, tenant, erased.await?).await;
+    Ok(NoContent)
 }
 
 impl Lists {

@@ -91,7 +91,7 @@ impl Records {
             campaign.pages.insert(number, page.into());
         }
         let campaigns = campaigns.into_iter().map(|(id, campaign)| (id, campaign.into())).collect();
-        Ok(Data { last_id: head.map_or(0, |head| head.last_id), campaigns, do_not_call })
+        Ok(Data { last_id: head.map_or(0, |head| head.last_id), campaigns, do_not_call, opted_out: Vec::new() })
     }
 
     /// Stores the difference, and returns whether there was any. It is one commit, but for the rest of a long import into the list.

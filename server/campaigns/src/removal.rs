@@ -20,6 +20,7 @@ use tidegate_model::{ConversationId, CustomerId, Millis, TenantId, Timestamp};
 use tidegate_services::internal::{ErasedRecords, no_leader, problem, wall_ms};
 
 const ERASE: &str = "eraseRows";
+pub(super) const ERASE_ROW: &str = "eraseRow";
 const DAY_MS: u64 = 86_400_000;
 const RETENTION: Millis = Millis(365 * DAY_MS);
 /// How soon a node drops the rows of a tenant that it no longer leads.
@@ -30,7 +31,7 @@ const EXPIRE_EVERY: Millis = Millis(600_000);
 type Whose = (HashSet<u64>, HashSet<String>);
 
 pub(super) fn operations() -> Vec<Route<Routes>> {
-    vec![internal(ERASE, erase)]
+    vec![internal(ERASE, erase), internal(ERASE_ROW, erase_row)]
 }
 
 /// Has the leader erase the rows of these customers and conversations.
@@ -53,28 +54,18 @@ fn conversations(row: &Row) -> impl Iterator<Item = &String> {
     row.attempts.iter().flat_map(|attempt| &attempt.conversation)
 }
 
-/// As the channels derive it.
-fn customer_at(tenant: TenantId, channel: Channel, address: &str) -> CustomerId {
-    let prefix = match channel {
-        Channel::Voice | Channel::Sms | Channel::Whatsapp => "tel:",
-        Channel::Wechat => "wechat:",
-        Channel::Email => "",
-    };
-    ids::customer(tenant, &format!("{prefix}{address}"))
-}
-
 /// Whom a row's messages went to. A provider's message is copied into the recipient's own thread, not the attempt's conversation.
 fn recipients(tenant: TenantId, channel: Channel, row: &Row) -> Vec<CustomerId> {
     let used = row.attempts.iter().filter_map(|attempt| row.addresses.get(usize::from(attempt.address)));
     used.filter(|_| !matches!(channel, Channel::Voice | Channel::Email))
-        .map(|address| customer_at(tenant, channel, address))
+        .map(|address| channel.customer_at(tenant, address))
         .collect()
 }
 
 fn is_theirs(tenant: TenantId, channel: Channel, row: &Row, whose: &Whose) -> bool {
     let is_named = |subject: &String| whose.0.contains(&ids::customer(tenant, subject).0);
     row.customer.iter().chain(&row.addresses).any(is_named)
-        || row.addresses.iter().any(|address| whose.0.contains(&customer_at(tenant, channel, address).0))
+        || row.addresses.iter().any(|address| whose.0.contains(&channel.customer_at(tenant, address).0))
         || !row.addresses.is_empty() && conversations(row).chain(&row.source_conversation).any(|id| whose.1.contains(id))
 }
 
@@ -111,6 +102,18 @@ async fn erase(routes: Arc<Routes>, Request { tenant, .. }: Request, whose: Whos
             });
         }
         Ok(erased)
+    };
+    routes.store.change(tenant, erase).await
+}
+
+/// Counts the row, if there is one.
+async fn erase_row(routes: Arc<Routes>, Request { tenant, .. }: Request, [campaign, row]: [u32; 2]) -> Result<usize> {
+    let erase = move |data: &mut Data| {
+        let exists = data.campaign(campaign).is_ok_and(|campaign| campaign.row(row).is_some());
+        if exists {
+            data.campaign_mut(campaign)?.update(row, |row| row.erase(wall_ms()));
+        }
+        Ok(usize::from(exists))
     };
     routes.store.change(tenant, erase).await
 }

@@ -1,5 +1,6 @@
 //! The [`Store`] of campaigns. The leader of the first cell reads a tenant's [`Data`] once in its term, and makes one change at a time.
 
+use super::address::Channel;
 use super::data::Data;
 use super::do_not_call::StoredEntries;
 use super::error::{Error, Result, text};
@@ -9,10 +10,11 @@ use parking_lot::Mutex;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use tidegate_feature::internal::kinds;
-use tidegate_model::TenantId;
+use tidegate_model::output::CustomerChange;
+use tidegate_model::{ConversationId, TenantId};
 use tidegate_router::documents::Documents;
 use tidegate_router::internal::records::{Mode, WithRecords as _};
-use tidegate_router::internal::{Lifecycle, lifecycle_of};
+use tidegate_router::internal::{Lifecycle, announce, lifecycle_of};
 use tidegate_router::node::Cells;
 use tidegate_services::internal::{Context, Deciding, Family, Replicas, Stores};
 
@@ -139,18 +141,24 @@ impl Store {
     ) -> Result<T> {
         let (store, tenant) = (Arc::clone(self), self.tenant(id));
         let mut records = Arc::clone(&tenant.records).lock_owned().await;
-        blocking(move || {
+        let changed = blocking(move || {
             let term = store.deciding_term(id)?;
             let mode = records.store.mode()?;
             let before = store.load(id, term, &mode, &mut records)?;
             let mut after = Data::clone(&before);
             let result = change(&mut after)?;
+            let opted_out = std::mem::take(&mut after.opted_out);
             if records.write(&store.wrapper(id), &mode, term, &before, &mut after).inspect_err(|_| *tenant.known.lock() = None)? {
                 *tenant.known.lock() = Some((term, Arc::new(after)));
             }
-            Ok(result)
-        })
-        .await
+            Ok((result, opted_out))
+        });
+        let (result, opted_out) = changed.await?;
+        for address in opted_out {
+            let customer = Channel::of_address(&address).customer_at(id, &address);
+            announce(self.cells.of(id), id, CustomerChange::OptedOut, customer, ConversationId::NONE).await;
+        }
+        Ok(result)
     }
 
     /// Runs work on a whole list or file off the serving threads, one at a time for a tenant. Changes go on meanwhile.

@@ -12,6 +12,7 @@ use tidegate_model::port::{Blobs, BoxFuture};
 use tidegate_model::{ConversationId, CustomerId, TenantId, Timestamp};
 use tidegate_router::documents::Documents;
 use tidegate_router::http::Api;
+use tidegate_router::internal::Removal;
 use tidegate_router::node::Cells;
 use tokio::sync::watch;
 
@@ -92,6 +93,11 @@ pub trait Feature: Send + Sync + 'static {
         Box::pin(std::future::ready(Ok(Vec::new())))
     }
 
+    /// Carries out its part of any other removal, on all nodes, and counts the records that it has changed. It may be repeated.
+    fn remove(self: Arc<Self>, _tenant: TenantId, _removal: &Removal) -> BoxFuture<Result<usize, Problem>> {
+        Box::pin(std::future::ready(Ok(0)))
+    }
+
     /// Removes from this node what is past its retention. Blocking.
     fn expire(&self) -> anyhow::Result<()> {
         Ok(())
@@ -141,6 +147,15 @@ impl Features {
             erased.extend(feature.erase(tenant, customers, conversations).await?);
         }
         Ok(erased)
+    }
+
+    /// See [`Feature::remove`].
+    pub async fn remove(&self, tenant: TenantId, removal: &Removal) -> Result<usize, Problem> {
+        let mut count = 0;
+        for feature in &self.0 {
+            count += Arc::clone(feature).remove(tenant, removal).await?;
+        }
+        Ok(count)
     }
 
     /// See [`Feature::expire`]. One that fails does not hold up the others.

@@ -1,6 +1,6 @@
-//! Makes erasures, opt-outs and removed users outlive a restore.
+//! Makes erasures, opt-outs, blocks and removed users outlive a restore.
 //!
-//! A copy of the keys has them, as has any later backup or data directory. The restore adds the opt-outs to its records. The other
+//! A copy of the keys has them, as has any later backup or data directory. The restore adds the opt-outs and blocks to its records. The other
 //! removals change the log and the keys too, so the node repeats them when it starts.
 
 use super::DATA;
@@ -19,11 +19,12 @@ use tokio::sync::watch;
 pub(super) const FILE: &str = "removals.sqlite";
 const RETRY: Duration = Duration::from_secs(1);
 
-pub(super) const SELECTIONS: [Selection; 3] = [
+pub(super) const SELECTIONS: [Selection; 4] = [
     Selection { kind: kinds::REMOVAL.number, key: None, added_as: kinds::PENDING_REMOVAL.number },
     Selection { kind: kinds::DO_NOT_CALL.number, key: None, added_as: kinds::DO_NOT_CALL.number },
     // The list may have been begun after the backup.
     Selection { kind: kinds::CAMPAIGNS.number, key: Some(HEAD_RECORD), added_as: kinds::CAMPAIGNS.number },
+    Selection { kind: kinds::CUSTOMER_BLOCK.number, key: None, added_as: kinds::CUSTOMER_BLOCK.number },
 ];
 
 /// What a restore has taken from later copies.
@@ -31,7 +32,7 @@ pub(super) const SELECTIONS: [Selection; 3] = [
 pub struct LaterRemovals {
     /// Erasures, and removed users and agents.
     pub removals: usize,
-    /// Entries of do-not-call lists.
+    /// Entries of do-not-call lists, and blocked identities.
     pub opt_outs: usize,
 }
 
@@ -53,10 +54,10 @@ pub(super) fn take(dir: &Path, files: &[PathBuf]) -> anyhow::Result<LaterRemoval
     let documents = crate::records::open(dir, true)?;
     let records = documents.ordered().records().ok_or_else(|| anyhow!("the record store is missing"))?;
     for file in files {
-        let [removals, opt_outs, _] =
+        let [removals, opt_outs, _, blocks] =
             records.add_missing(file, &SELECTIONS).with_context(|| format!("the removals in {} cannot be read", file.display()))?;
         taken.removals += removals;
-        taken.opt_outs += opt_outs;
+        taken.opt_outs += opt_outs + blocks;
     }
     Ok(taken)
 }

@@ -52,7 +52,7 @@ const PAUSE: Duration = Duration::from_millis(20);
 const RETRY: Duration = Duration::from_secs(5);
 /// Longest answer to a callback.
 const ANSWER_BYTES_MAX: usize = 64 << 10;
-/// The method of a forwarded invitation or password reset. Its path is the mailbox's name.
+/// The method of a forwarded invitation or password reset. Its path is the mailbox's public id.
 const ACCOUNT_MAIL: &str = "SEND MAIL";
 /// How long such a message may take, with the search for a leader.
 const ACCOUNT_MAIL_WITHIN: Duration = Duration::from_secs(15);
@@ -82,7 +82,7 @@ struct Shared {
 #[derive(Default)]
 struct Wanted {
     tenants: BTreeMap<TenantId, Accounts>,
-    /// Those that send replies, by name.
+    /// Those that send replies, by public id.
     senders: HashMap<String, (OutboxKey, Terms)>,
     /// Deleted ones, whose replies will never be sent.
     deleted: HashSet<OutboxKey>,
@@ -230,7 +230,11 @@ impl Channels {
     /// Has the leader of a tenant's cell send an invitation or a password reset, given as JSON.
     pub(super) fn send_account_mail(&self, tenant: TenantId, mailbox: &str, body: Vec<u8>) -> BoxFuture<Result<(), String>> {
         let cell = self.cells.iter().find(|cell| cell.node.residents().contains(&tenant)).cloned();
-        let passed = Passed { line: (ACCOUNT_MAIL.to_owned(), mailbox.to_owned()), headers: Vec::new(), body };
+        let passed = Passed {
+            line: (ACCOUNT_MAIL.to_owned(), self.shared.public_id(tenant, mailbox).unwrap_or_default()),
+            headers: Vec::new(),
+            body,
+        };
         let until = Instant::now() + ACCOUNT_MAIL_WITHIN;
         let send = async move {
             let cell = cell?;
@@ -288,13 +292,13 @@ impl Shared {
     fn want(&self, tenant: TenantId, accounts: &Accounts) {
         let terms = |one: &Configured| {
             let kind = self.kinds.iter().find(|kind| kind.section() == one.section && kind.delivery() == policy::Delivery::Push)?;
-            Some((one.account.name.clone(), (key(&one.account), kind.terms(one, &self.host))))
+            Some((one.public_id().to_owned(), (key(&one.account), kind.terms(one, &self.host))))
         };
         let senders: Vec<_> = accounts.0.iter().filter_map(terms).collect();
         let mut wanted = self.wanted.write();
         for old in wanted.tenants.remove(&tenant).unwrap_or_default().0 {
-            if wanted.senders.get(&old.account.name).is_some_and(|(own, _)| *own == key(&old.account)) {
-                wanted.senders.remove(&old.account.name);
+            if wanted.senders.get(old.public_id()).is_some_and(|(own, _)| *own == key(&old.account)) {
+                wanted.senders.remove(old.public_id());
             }
         }
         for (_, (key, _)) in &senders {
@@ -304,6 +308,13 @@ impl Shared {
         if !accounts.0.is_empty() {
             wanted.tenants.insert(tenant, accounts.clone());
         }
+    }
+
+    /// That of the account with this name that sends replies.
+    fn public_id(&self, tenant: TenantId, name: &str) -> Option<String> {
+        let wanted = self.wanted.read();
+        let mut own = wanted.tenants.get(&tenant)?.0.iter().filter(|one| one.delivery == policy::Delivery::Push);
+        own.find(|one| one.account.name == name).map(|one| one.public_id().to_owned())
     }
 
     fn known(&self, name: &str) -> Option<(OutboxKey, Terms)> {
@@ -344,7 +355,7 @@ impl Cell {
     /// Connects a resident tenant's accounts to the cell's outbox.
     fn admit(self: &Arc<Self>, tenant: TenantId) {
         let accounts = self.shared.accounts(&[tenant]).0.into_iter().filter(|one| one.delivery == policy::Delivery::Push);
-        let mut all: Vec<_> = accounts.filter_map(|one| self.shared.known(&one.account.name)).collect();
+        let mut all: Vec<_> = accounts.filter_map(|one| self.shared.known(one.public_id())).collect();
         all.extend(self.shared.wanted.read().deleted.iter().filter(|key| key.tenant == tenant).map(|key| (*key, Terms::default())));
         for (key, terms) in all {
             self.node.live().register_push(key, Arc::new(Outbox { cell: Arc::downgrade(self), key, promise: terms.promise }));
@@ -503,9 +514,14 @@ async fn follow(cell: Weak<Cell>, cluster: Cluster, kinds: Vec<Arc<dyn Kind>>) {
 
 async fn callback(
     State((cells, all)): State<(Cells, Arc<[Arc<Cell>]>)>,
-    UrlPath(name): UrlPath<String>,
-    request: Request,
+    UrlPath(mut name): UrlPath<String>,
+    mut request: Request,
 ) -> Response {
+    if let Some(tenant) = request.extensions().get::<TenantId>() {
+        name = all[0].shared.public_id(*tenant, &name).unwrap_or_default();
+        let uri = format!("/v1/callbacks/{name}?{}", request.uri().query().unwrap_or_default());
+        *request.uri_mut() = uri.parse().unwrap_or_default();
+    }
     let Some((key, terms)) = all[0].shared.known(&name) else { return StatusCode::NOT_FOUND.into_response() };
     if is_file_link(request.uri()) {
         return answer_file_link(&all[0].shared.host, key.tenant, request.uri().clone()).await;

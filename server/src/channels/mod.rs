@@ -34,6 +34,9 @@ use tidegate_model::policy::{AccountProfile, Delivery, Policy};
 use tidegate_model::{AccountId, TenantId};
 use tidegate_router::http::ConfiguredAccount;
 
+/// The setting of an account whose URLs do not end in its name.
+pub(crate) const PUBLIC_ID: &str = "public_id";
+
 /// The kinds of channel that a server knows.
 #[derive(Clone)]
 pub struct Registry(pub(crate) Vec<Arc<dyn Kind>>);
@@ -96,6 +99,11 @@ impl Configured {
         (self.account.tenant, self.account.account)
     }
 
+    /// The last part of its URLs.
+    pub(crate) fn public_id(&self) -> &str {
+        self.settings[PUBLIC_ID].as_str().unwrap_or(&self.account.name)
+    }
+
     /// Its channel's name in reports and in the console.
     pub fn kind(&self) -> &'static str {
         if self.section == web::Web::SECTION { "web" } else { self.section }
@@ -152,15 +160,19 @@ impl Accounts {
         if let Some(confinement) = confinement {
             internal::confine(&mut check, confinement);
         }
-        let is_taken = self.0.iter().any(|one| one.delivery == delivery && one.account.name == *name);
-        let is_bad = name.is_empty() || name.len() > NAME_BYTES_MAX || is_taken;
+        let (public_key, public_id) = table.settings[PUBLIC_ID].as_str().map_or(("name", name.as_str()), |id| (PUBLIC_ID, id));
+        let clashes = |one: &Configured| one.public_id() == public_id || (one.account.tenant, &one.account.name) == (tenant, name);
+        let is_taken = self.0.iter().any(|one| one.delivery == delivery && clashes(one));
+        let is_bad = [name, public_id].iter().any(|text| text.is_empty() || text.len() > NAME_BYTES_MAX) || is_taken;
         if delivery == Delivery::View && is_bad {
             check.error("name", format!("must have 1 to {NAME_BYTES_MAX} bytes and be unique among inboxes and lines"));
-        } else if delivery != Delivery::View && (is_bad || !name.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c))) {
+        } else if delivery != Delivery::View
+            && (is_bad || ![name, public_id].concat().chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c)))
+        {
             let problem = format!(
                 "1 to {NAME_BYTES_MAX} letters, digits, -, _ or . that no other account uses; the name is part of an address"
             );
-            check.error("name", problem);
+            check.error(public_key, problem);
         }
         if account.account.0 == 0 || self.0.iter().any(|one| (one.account.tenant, one.account.account) == (tenant, account.account))
         {
@@ -178,7 +190,11 @@ impl Accounts {
         }
         // A faulty account stays in the list, so that its name and number count as taken.
         let config = kind.check(&table.settings, &mut check).unwrap_or_else(|| Arc::new(()));
-        check.claim("name", if delivery == Delivery::View { "inbox or line name" } else { "account name" }, &name.to_lowercase());
+        check.claim(
+            public_key,
+            if delivery == Delivery::View { "inbox or line name" } else { "account name" },
+            &public_id.to_lowercase(),
+        );
         let (settings, claims) = (Arc::new(table.settings.clone()), internal::uses(&check).claims.clone().into());
         let (is_confined, profile) = (confinement.is_some(), Arc::new(check.profile.clone()));
         self.0.push(Configured { section: kind.section(), delivery, account, profile, config, is_confined, settings, claims });

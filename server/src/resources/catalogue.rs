@@ -388,6 +388,16 @@ impl Catalogue {
         self.ai().flat_map(|ai| ai.seats().map(move |seat| (ai.tenant, seat))).collect()
     }
 
+    /// Whether an account of another tenant has this public id.
+    pub(super) fn is_foreign_name(&self, tenant: TenantId, name: &str) -> bool {
+        let name = PublicName::account(name);
+        let loaded = self.loaded.lock();
+        let holders =
+            [&loaded.claims, &loaded.declared_claims].map(|claims| claims.exact.get(&(name.sort.clone(), name.value.clone())));
+        holders.into_iter().flatten().flatten().any(|holder| holder.0 != tenant)
+            || self.directory.as_ref().is_some_and(|directory| directory.rival(tenant, &name).is_some())
+    }
+
     /// The first claim of `config` that another resource has, with a message.
     pub(super) fn taken(&self, tenant: TenantId, key: &str, config: &Config) -> Option<(Claim, String)> {
         self.loaded.lock().taken(tenant, key, config)

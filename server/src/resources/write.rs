@@ -9,13 +9,15 @@ use super::commit::{Change, Refusal};
 use super::kinds::{Config, DEFAULT, Findings, ResourceKind, Surroundings};
 use super::references;
 use super::stored::{self, Contents, Numbers, Piece, Stored, Unreadable};
+use crate::channels::PUBLIC_ID;
 use futures_util::future::BoxFuture;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_channels::channel::TestStep;
+use tidegate_channels::channel::{Channel as _, TestStep};
 use tidegate_channels::internal::Confinement;
+use tidegate_email::Email;
 use tidegate_http::Problem;
 use tidegate_model::{Millis, TenantId};
 use tidegate_router::http::ConfiguredAccount;
@@ -212,6 +214,17 @@ impl Resources {
         Ok(settings)
     }
 
+    /// That of a mailbox whose settings give none, unless it is its name. It never changes by itself, since links have it.
+    fn public_id(&self, target: &Target, before: Option<&Stored>) -> Option<Value> {
+        match before {
+            Some(before) => before.settings.get(PUBLIC_ID).cloned(),
+            None => self
+                .catalogue
+                .is_foreign_name(target.tenant, &target.name)
+                .then(|| format!("{}.{}", target.name, target.tenant.0).into()),
+        }
+    }
+
     async fn prepare(
         &self,
         kind: &ResourceKind,
@@ -220,7 +233,13 @@ impl Resources {
         before: Option<&Stored>,
     ) -> Result<Prepared, Problem> {
         let (tenant, catalogue) = (target.tenant, Arc::clone(&self.catalogue));
-        let settings = Self::settings(kind, target, draft, before)?;
+        let mut settings = Self::settings(kind, target, draft, before)?;
+        if kind.name() == Email::SECTION
+            && settings.get(PUBLIC_ID).is_none()
+            && let Some(id) = self.public_id(target, before)
+        {
+            settings[PUBLIC_ID] = id;
+        }
         let readable = |read: Option<Result<Contents, Unreadable>>| match read {
             Some(Err(error @ Unreadable::Incomplete)) => Err(Problem::of("busy", error.to_string()).after(Millis(1_000))),
             read => Ok(read.and_then(Result::ok).unwrap_or_default()),

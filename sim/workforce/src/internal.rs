@@ -3,6 +3,7 @@
 pub use crate::centre::*;
 pub use crate::context::{Caller, Context};
 pub use crate::day::{WorkingPeriods, working_periods};
+pub use crate::erasure::erase_person;
 pub use crate::forecast::shared as forecast;
 pub use crate::jobs::Jobs;
 pub use crate::operation::{Access, Operation, Request};

@@ -10,6 +10,7 @@
 mod centre;
 mod command;
 mod context;
+mod erasure;
 mod error;
 #[cfg(test)]
 mod fake_centre;

@@ -3,7 +3,7 @@
 use super::lists::settings;
 use super::{Client, LINE, site_with};
 use crate::serve::configured::Site;
-use crate::serve::workplace::{get, ok};
+use crate::serve::workplace::{ask, get, ok, text};
 use crate::support::run::tidegate;
 use serde_json::{Value, json};
 use std::fs;
@@ -60,6 +60,40 @@ fn removals_outlive_a_restore_by_any_later_copy() {
         let node = site.start();
         assert!(json!(Client::of(&node).rows(&again)).to_string().contains(RITA), "{later}");
     }
+}
+
+#[test]
+fn so_do_blocks_revoked_tokens_erased_agents_and_removed_records_and_rows() {
+    let site = site_with(LINE);
+    let [data, backup, keys] = ["data", "backup", "keys"].map(|name| site.path(name).display().to_string());
+    let node = site.start();
+    let api = Client::of(&node);
+    api.ok("POST", "customers", json!({ "external_ids": ["removed"] }));
+    api.ok("POST", "customers", json!({ "external_ids": ["blocked"] }));
+    let campaign = api.create(settings("May"), json!([{ "addresses": [RITA] }, { "addresses": [OTTO] }]));
+    let token = ok(&node, Site::ADMIN, "POST", "tokens", json!({ "name": "leaked", "role": "admin" }));
+    api.ok("PUT", "agents/77", json!({ "name": "Formerly" }));
+    tidegate(["backup", &data, &backup]).ends(0, &[]);
+
+    api.ok("DELETE", "customers/removed", Value::Null);
+    api.ok("PUT", "customers/blocked/block", Value::Null);
+    api.ok("DELETE", &format!("{campaign}/rows/1"), Value::Null);
+    ok(&node, Site::ADMIN, "DELETE", &format!("tokens/{}", text(&token["id"])), Value::Null);
+    api.ok("DELETE", "agents/77", Value::Null);
+    api.ok("POST", "agents/77/erase", json!({}));
+    tidegate(["backup", &data, "--keys", &keys]).ends(0, &[]);
+    node.kill();
+    fs::remove_dir_all(&data).expect("removed");
+    tidegate(["restore", &backup, &data, "--keys", &keys]).ends(0, &[]);
+
+    let node = site.start();
+    let api = Client::of(&node);
+    assert_eq!(api.ask("GET", "customers/removed", Value::Null).status, 404);
+    assert_eq!(api.get("customers/blocked")["blocked"], true);
+    let rows = json!(api.rows(&campaign)).to_string();
+    assert!(!rows.contains(RITA) && rows.contains(OTTO), "{rows}");
+    assert_eq!(ask(&node, &text(&token["token"]), "GET", "tokens", Value::Null).status, 401);
+    assert_eq!(api.get("agents/77/tenures")["tenures"][0]["name"], "#77-0");
 }
 
 #[test]

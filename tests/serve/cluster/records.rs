@@ -9,7 +9,8 @@ use crate::support::sip::until;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::fs;
-use std::sync::mpsc::{RecvTimeoutError, sync_channel};
+use std::sync::mpsc::{RecvTimeoutError, SyncSender, sync_channel};
+use std::thread::JoinHandle;
 use std::time::Duration;
 use tidegate_harness::http::Request;
 
@@ -23,7 +24,7 @@ fn send(stand: &Stand, at: usize, request: (&str, &str), header: &str, body: Val
 
 /// Repeats a request until the cluster takes it.
 #[track_caller]
-fn insist(mut request: impl FnMut() -> Answer) -> Answer {
+pub(super) fn insist(mut request: impl FnMut() -> Answer) -> Answer {
     let answer = until("an answer", || Some(request()).filter(|answer| answer.status != 503));
     assert!(answer.status < 300, "{}", answer.text);
     answer
@@ -49,30 +50,45 @@ fn customer(name: &str) -> Value {
     json!({ "external_ids": [name, format!("{name}-too")] })
 }
 
-/// Creates customers at all nodes in turn while `faults` runs, and returns those that were acknowledged.
-fn under_load(stand: &mut Stand, faults: impl FnOnce(&mut Stand)) -> BTreeSet<String> {
-    let addresses: Vec<String> = (0..3).map(|at| stand.node(at).address()).collect();
-    let token = fs::read_to_string(stand.token_file()).expect("a token");
-    let write = |address: &String, name: &String| {
-        let request =
-            Request::new(address, "POST", CUSTOMERS).bearer(token.trim()).header("content-type", "application/json").close();
-        request.body(customer(name).to_string()).send(address).is_ok_and(|response| response.status == 201)
-    };
-    std::thread::scope(|scope| {
+/// Creates customers at all nodes in turn.
+pub(super) struct Writer {
+    stop: SyncSender<()>,
+    thread: JoinHandle<BTreeSet<String>>,
+}
+
+impl Writer {
+    pub(super) fn start(stand: &Stand) -> Self {
+        let addresses: Vec<String> = (0..3).map(|at| stand.node(at).address()).collect();
+        let token = fs::read_to_string(stand.token_file()).expect("a token");
+        let write = move |address: &String, name: &String| {
+            let request =
+                Request::new(address, "POST", CUSTOMERS).bearer(token.trim()).header("content-type", "application/json").close();
+            request.body(customer(name).to_string()).send(address).is_ok_and(|response| response.status == 201)
+        };
         let (stop, stopped) = sync_channel::<()>(0);
-        let writer = scope.spawn(move || {
+        let thread = std::thread::spawn(move || {
             let goes_on = |_: &u32| stopped.recv_timeout(Duration::from_millis(50)) == Err(RecvTimeoutError::Timeout);
             let turns = (0..).take_while(goes_on).map(|number| format!("load{number}")).zip(addresses.iter().cycle());
             turns.filter(|(name, address)| write(address, name)).map(|(name, _)| name).collect()
         });
-        faults(stand);
-        drop(stop);
-        writer.join().expect("the writer")
-    })
+        Self { stop, thread }
+    }
+
+    /// Returns those that were acknowledged.
+    pub(super) fn end(self) -> BTreeSet<String> {
+        drop(self.stop);
+        self.thread.join().expect("the writer")
+    }
+}
+
+fn under_load(stand: &mut Stand, faults: impl FnOnce(&mut Stand)) -> BTreeSet<String> {
+    let writer = Writer::start(stand);
+    faults(stand);
+    writer.end()
 }
 
 /// Every node has the same customers, and among them all that were acknowledged.
-fn assert_kept(stand: &Stand, acknowledged: &BTreeSet<String>) {
+pub(super) fn assert_kept(stand: &Stand, acknowledged: &BTreeSet<String>) {
     insist(|| stand.ask(0, "PUT", "/v1/tenants/1/replies/last", &json!({ "title": "Last", "text": "All is applied" })));
     for at in 0..3 {
         until("the last write", || stand.get(at, "/v1/tenants/1/replies").to_string().contains("All is applied").then_some(()));
@@ -115,7 +131,19 @@ fn of_two_conditional_writes_at_two_nodes_exactly_one_succeeds() {
         let body = json!({ "emails": [format!("one{round}@example.com")] });
         assert_eq!(race(&|at| stand.ask(at, "POST", CUSTOMERS, &body).status), [201, 409]);
     }
-    // This route's handler knows no condition.
+    for round in 0..10 {
+        let own = text(&insist(|| stand.ask(0, "POST", CUSTOMERS, &customer(&format!("gone{round}")))).json()["id"]);
+        let path = format!("~/customers/{own}");
+        let current = format!("if-match: {}", text(&stand.get(0, &format!("{CUSTOMERS}/{own}"))["etag"]));
+        let other = if round % 2 == 0 { ("DELETE", path.clone()) } else { ("PUT", format!("{path}/block")) };
+        let change = |at| match at {
+            1 => send(&stand, at, ("PATCH", &path), &current, json!({ "name": "Kept" })).status,
+            _ => send(&stand, at, (other.0, &other.1), &current, Value::Null).status,
+        };
+        assert!(matches!(race(&change), [200, 404 | 412]), "{other:?}");
+        let now = stand.ask(0, "GET", &format!("{CUSTOMERS}/{own}"), &Value::Null);
+        assert!(now.status == 404 || now.json()["state"] == "saved", "{}", now.text);
+    }
     let others = ["ann", "bo"].map(|name| text(&stand.ask(0, "POST", CUSTOMERS, &customer(name)).json()["id"]));
     let current = condition();
     let merge = |at: usize| send(&stand, at, ("PUT", &format!("{path}/merge")), &current, json!({ "into": others[at - 1] })).status;
@@ -192,5 +220,57 @@ fn a_cluster_imports_its_documents_once_every_node_can_although_the_founder_is_k
         let kinds: BTreeSet<_> =
             names.filter_map(|name| Some(name.to_str()?.split(['-', '.']).nth(1)?.parse::<u128>().ok()? >> 120)).collect();
         assert!(kinds.is_disjoint(&[2, 20, 21, 82, 83].into()), "node {at} has files of the kinds {kinds:?}");
+    }
+}
+
+#[test]
+fn a_new_cluster_is_not_ready_before_any_two_nodes_can_change_records() {
+    for lost in 0..3 {
+        let mut stand = Stand::new();
+        stand.leader();
+        // The first may not have joined the records' group yet, which then needs both others.
+        stand.kill(lost);
+        insist(|| stand.ask((lost + 1) % 3, "POST", CUSTOMERS, &customer("first")));
+        stand.kill((lost + 1) % 3);
+        stand.restart(lost);
+        insist(|| stand.ask(lost, "POST", CUSTOMERS, &customer("second")));
+    }
+}
+
+mod nightly {
+    use super::*;
+
+    /// The last release has a directory and a do-not-call list. See `rolling.rs` for how it is named.
+    #[test]
+    fn records_of_the_last_release_are_imported_under_load_although_nodes_are_killed() {
+        let old =
+            std::env::var_os("TIDEGATE_OLD_RELEASE").expect("TIDEGATE_OLD_RELEASE is not set: run `./verify --nightly upgrade`");
+        let mut stand = Stand::of(Some(old.into()));
+        stand.leader();
+        let numbers: Vec<String> = (0..40_000).map(|number| format!("+1212{number:07}")).collect();
+        let had_records = stand.ask(0, "GET", LIST, &Value::Null).status != 404;
+        if had_records {
+            insist(|| stand.ask(0, "POST", LIST, &json!({ "addresses": numbers })));
+            insist(|| stand.ask(1, "POST", CUSTOMERS, &customer("before")));
+        }
+        stand.renew();
+        let acknowledged = under_load(&mut stand, |stand| {
+            for at in 0..3 {
+                assert!(stand.nodes[at].take().expect("it runs").terminate().0.success());
+                stand.restart(at);
+                if at < 2 {
+                    stand.leader();
+                }
+            }
+            let has_begun = |at: &usize| stand.directory(*at).join("documents/records.sqlite").exists();
+            let first = until("the import", || (0..3).find(has_begun));
+            stand.kill(first);
+            stand.restart(first);
+            insist(|| stand.ask(first, "POST", CUSTOMERS, &customer("after")));
+        });
+        let before = had_records.then(|| "before".to_owned());
+        assert_kept(&stand, &acknowledged.into_iter().chain(before).chain(["after".to_owned()]).collect());
+        let count = if had_records { numbers.len() } else { 0 };
+        assert_eq!(insist(|| stand.ask(2, "GET", LIST, &Value::Null)).json(), json!({ "count": count, "limit": 10_000_000 }));
     }
 }

@@ -1,7 +1,9 @@
 //! The customer directory: records, merges, erasure, roles and tenants.
 
+mod added_channel;
 mod channels;
 mod erasure;
+mod scale;
 mod survival;
 
 use super::access::link;

@@ -20,7 +20,7 @@ use tidegate_model::internal::behaviour::{BehaviourId, Step};
 use tidegate_model::internal::campaign::{AttemptAct, AttemptKey, AttemptResult, CampaignAct, CampaignId, Mode, Pacing};
 use tidegate_model::limits::Limits;
 use tidegate_model::mail::{Mail, Origin};
-use tidegate_model::output::{About, Gravity, HandOver, HandOverReason, Role};
+use tidegate_model::output::{About, CustomerChange, Gravity, HandOver, HandOverReason, Role};
 use tidegate_model::provider::Undelivered;
 use tidegate_model::survey::{Question, Word};
 use tidegate_model::task::{PreferredAgents, Task, TaskAction};
@@ -326,6 +326,15 @@ fn log_entries() {
         ("peak plan", Input::Admin(Admin::PeakPlan { name: ReasonName(21), lasts: Millis(22) })),
         ("delete", Input::Admin(Admin::Delete)),
         ("close account", Input::Admin(Admin::CloseAccount { account: AccountId(21) })),
+        (
+            "customer",
+            Input::Admin(Admin::Customer {
+                change: CustomerChange::Erased,
+                customer: CustomerId(21),
+                conversation: ConversationId(22),
+            }),
+        ),
+        ("erase agent", Input::Admin(Admin::EraseAgent { seat: SeatId(21), removals: 22 })),
         ("tick", Input::Tick),
         ("hash", Input::Hash),
         ("leader started", Input::LeaderStarted { term: Term(21), gap: Millis(22) }),

@@ -3,7 +3,7 @@
 //! `plant.rs` puts a unique [`Marker`] into each kind over the API. After each step, `search.rs` looks for the markers in the API's
 //! responses, in every file of both nodes and in the history database. The registry says what must be found.
 
-mod plant;
+pub(super) mod plant;
 mod search;
 
 use crate::serve::campaigns::LINE;
@@ -22,9 +22,12 @@ const SOURCE: &str = "s1a";
 const TARGET: &str = "s2a";
 
 /// The kinds that take no marker, each with the reason why it holds no free text.
-const WITHOUT_TEXT: [(Kind, &str); 16] = [
+const WITHOUT_TEXT: [(Kind, &str); 19] = [
     (kinds::DESK_EPOCH, "a random number"),
     (kinds::CUSTOMER_BLOCK, "an empty record under a keyed hash"),
+    (kinds::CUSTOMER_FORMER_HANDLE, "the ids of records under a keyed hash"),
+    (kinds::TOKEN_CREATOR, "the name of a token or a session, which the audit log has too"),
+    (kinds::DESK_TOKEN_DRAWERS, "the same, with times"),
     (kinds::RESOURCE_NUMBERS, "numbers, and the names of inboxes"),
     (kinds::SUSPENSION, "a timestamp"),
     (kinds::DELETION, "an id, timestamps and hashes"),

@@ -13,7 +13,7 @@ use tidegate_channels::client::{DeskEvent, NewVisitor, WebClient, open_session};
 use tidegate_channels::{Key, KeyRing};
 use tidegate_feature::internal::kinds::{self, Export, Kind, Retention, Scope};
 
-pub(super) const POLICY: &str = "name = 'plain'
+pub(crate) const POLICY: &str = "name = 'plain'
 default_queue = 'people'
 default_class = 'regular'
 skills = ['sales', 'support', 'ai']
@@ -21,7 +21,7 @@ class = [{ name = 'regular' }]
 queue = [{ name = 'people', step = [{ name = 'people', who = 'not ai' }] }, { name = 'bot', step = [{ name = 'ai', who = 'ai' }] }]
 ";
 /// No customer confirms the tool's write, so its address is never called.
-pub(super) const TABLES: &str = "
+pub(crate) const TABLES: &str = "
 [[tenant.inbox]]
 name = 'members'
 account = 2

@@ -1,6 +1,6 @@
 //! Agents' files reach each provider that takes them, and are refused at the desk otherwise.
 
-use super::mock::{Call, Mock, SECRET, callback, now_s, site, sms, whatsapp};
+use super::mock::{Call, Mock, SECRET, plain_feishu, site, sms, write};
 use super::{Admin, path_of};
 use crate::serve::cluster::stand::Stand;
 use crate::serve::configured::Site;
@@ -21,24 +21,6 @@ fn accept(_: &Call, _: &[Call]) -> (u16, Value) {
         "data": {"error_code": 0, "access_token": "t", "image_key": "UP", "file_key": "UP"},
     });
     (200, answer)
-}
-
-fn greeting(profile: &str) -> Value {
-    match profile {
-        "whatsapp" => whatsapp("messages", &json!({"from": "7", "id": "m", "text": {"body": "Hi"}})),
-        "telegram" => json!({"update_id": 1, "message": {"message_id": 5, "chat": {"id": 7, "type": "private"}, "text": "Hi"}}),
-        "messenger" => json!({"object": "page", "entry": [{"id": "42", "messaging": [
-            {"sender": {"id": "7"}, "recipient": {"id": "42"}, "message": {"mid": "m", "text": "Hi"}}]}]}),
-        "feishu" => json!({"header": {"event_type": "im.message.receive_v1", "token": SECRET},
-            "event": {"sender": {"sender_id": {"open_id": "7"}}, "message": {"message_id": "m", "chat_id": "c"}}}),
-        "dingtalk" => {
-            json!({"conversationId": "c", "conversationType": "1", "msgId": "m", "senderStaffId": "7", "msgtype": "text"})
-        }
-        "douyin" => json!({"event": "im_receive_msg", "client_key": "k", "from_user_id": "7", "to_user_id": "42",
-            "content": {"text": "Hi", "server_message_id": "m", "conversation_short_id": "c"}}),
-        "weibo" => json!({"type": "text", "receiver_id": 1, "sender_id": "7", "created_at": "Mon", "text": "Hi", "data": {}}),
-        _ => json!({"customer": "7", "text": "Hi"}),
-    }
 }
 
 async fn send(desk: &mut DeskClient, claim: &ClaimSeen, name: &str, media_type: &str, bytes: Vec<u8>) {
@@ -65,15 +47,12 @@ async fn each_profile_sends_the_files_that_its_provider_takes() {
     ];
     let mock = Mock::start(accept).await;
     let site = site(&cases.iter().zip(30..).map(|(case, number)| mock.account(case.0, number)).collect::<String>());
-    // The mock does not encrypt its callbacks.
-    let feishu = tidegate_channels::kit::builtin("feishu").expect("a profile");
-    let cipher = &feishu[feishu.find("[cipher]").expect("a cipher")..feishu.find("[signature]").expect("a signature")];
-    std::fs::write(site.path("feishu.toml"), feishu.replace(cipher, "")).expect("written");
+    std::fs::write(site.path("feishu.toml"), plain_feishu()).expect("written");
     site.edit("tidegate.toml", "profile = 'feishu'", "profile = 'feishu.toml'");
     let node = site.start();
     let mut desk = node.desk("Lin").await;
     for (profile, refused, expected) in cases {
-        callback(&node, profile, &format!("timestamp={}000&nonce=1", now_s()), &greeting(profile).to_string());
+        write(&node, profile, "7", "Hi");
         let claim = take(&mut desk).await;
         send(&mut desk, &claim, "a.png", "image/png", picture(100)).await;
         send(&mut desk, &claim, "发票.pdf", "application/pdf", PDF.into()).await;

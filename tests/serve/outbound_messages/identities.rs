@@ -180,3 +180,93 @@ async fn a_task_under_a_number_or_an_address_is_that_customers() {
     admin.ok("POST", "customers", &json!({ "external_ids": ["Bo@Example.com", "b"] }));
     assert_eq!(admin.ok("POST", "customers/b/erase", &json!({}))["removed"]["conversations"], 1);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_holder_of_a_reassigned_number_has_and_loses_only_their_own_conversations() {
+    for first in ["old", "new"] {
+        let (_site, node) = start().await;
+        let admin = Admin(&node, Site::ADMIN);
+        admin.ok("POST", "customers", &json!({ "phones": [NUMBER], "external_ids": ["old"] }));
+        admin.ok("PATCH", "customers/old", &json!({ "phones": [] }));
+        // Whoever has only the number may mean its former holder, so nothing is erased unseen.
+        let unseen = admin.ok("POST", "customers/%2B12125550121/erase", &json!({}));
+        assert_eq!((&unseen["conversations"], &unseen["remaining"]), (&json!([]), &json!({ "uncertain": 2 })));
+
+        admin.ok("POST", "customers", &json!({ "phones": [NUMBER], "external_ids": ["new"] }));
+        let task = json!({ "account": 1, "customer": NUMBER, "reference": "betatask" });
+        assert_eq!(with_header(&node, Site::ADMIN, ("POST", "~/contacts"), "idempotency-key: a", task).status, 201);
+        eventually("the task", || (accounts(admin, "customers/new/contacts") == [1]).then_some(()));
+        assert_eq!(accounts(admin, "customers/old/contacts"), [31, 32]);
+        let sms = text(&admin.list("history?q=alphasms", "contacts")[0]["conversation"]);
+        assert_eq!(admin.ok("GET", &format!("customers/{sms}"), &Value::Null)["external_ids"], json!(["old"]));
+
+        let erased = admin.ok("POST", &format!("customers/{first}/erase"), &json!({}));
+        assert_eq!(erased["remaining"], json!({}), "{erased}");
+        let found =
+            ["history?q=alphasms", "history?q=alphawa", "history?reference=betatask"].map(|path| accounts(admin, path).len());
+        assert_eq!(found, if first == "old" { [0, 0, 1] } else { [1, 1, 0] }, "{first}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_first_edit_of_a_sender_keeps_their_name_and_number() {
+    let (_site, node) = start().await;
+    let admin = Admin(&node, Site::ADMIN);
+    let mut body = whatsapp("messages", &json!({ "from": "12125550150", "id": "n", "text": { "body": "named" } }));
+    body["entry"][0]["changes"][0]["value"]["contacts"] = json!([{ "profile": { "name": "Nora Vale" }, "wa_id": "12125550150" }]);
+    callback(&node, "whatsapp", "", &body.to_string());
+    let id = eventually("her name", || admin.list("customers?scope=all&q=nora", "customers").first().map(|one| text(&one["id"])));
+    let saved = admin.ok("PATCH", &format!("customers/{id}"), &json!({ "note": "Prefers mornings" }));
+    assert_eq!(
+        (&saved["name"], &saved["phones"], &saved["state"]),
+        (&json!("Nora Vale"), &json!(["+12125550150"]), &json!("saved"))
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_providers_own_id_is_blocked_and_erased() {
+    let (_site, node) = start().await;
+    let admin = Admin(&node, Site::ADMIN);
+    assert_eq!(admin.ask("GET", "customers/messenger:12125550121", &Value::Null).status, 404);
+    admin.ok("PUT", "customers/telegram:12125550121/block", &Value::Null);
+    let message = json!({ "message_id": 6, "chat": { "id": 12_125_550_121_u64, "type": "private" }, "text": "afterblock" });
+    callback(&node, "telegram", "", &json!({ "update_id": 2, "message": message }).to_string());
+    sms(&node, NUMBER, "neighbour");
+    eventually("the next text", || (accounts(admin, "history?q=neighbour") == [31]).then_some(()));
+    assert!(accounts(admin, "history?q=afterblock").is_empty());
+    admin.ok("POST", "customers/telegram:12125550121/erase", &json!({}));
+    assert_eq!(["alphasms", "alphawa", "stranger"].map(|word| accounts(admin, &format!("history?q={word}")).len()), [1, 1, 0]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn changes_of_customers_are_events_for_those_who_ask_for_them() {
+    let (_site, node) = start().await;
+    let admin = Admin(&node, Site::ADMIN);
+    let saved = text(&admin.ok("POST", "customers", &json!({ "phones": [NUMBER] }))["id"]);
+    admin.ok("PATCH", &format!("customers/{saved}"), &json!({ "name": "Ann" }));
+    let other = text(&admin.ok("POST", "customers", &json!({ "name": "Bo" }))["id"]);
+    admin.ok("DELETE", &format!("customers/{other}"), &Value::Null);
+    sms(&node, "+12125550160", "STOP");
+    eventually("the opt-out", || admin.is_listed("+12125550160").then_some(()));
+    let opted_out =
+        eventually("her id", || admin.list("customers?phone=%2B12125550160", "customers").first().map(|one| text(&one["id"])));
+    let erased = admin.ok("POST", &format!("customers/{saved}/erase"), &json!({}));
+
+    let events =
+        |types: &str, count| Stream::open(&node, Site::ADMIN, &format!("tenants/1/events?after=0&types={types}")).events(count);
+    let seen: Vec<_> = events("customer.*", 8)
+        .iter()
+        .map(|it| json!([it["type"], it["data"]["customer_id"], it["data"]["conversation_id"]]))
+        .collect();
+    let event = |kind: &str, id: &str| json!([format!("tidegate.customer.{kind}.v1"), id, null]);
+    let of_records = [
+        ("created", &saved),
+        ("updated", &saved),
+        ("created", &other),
+        ("removed", &other),
+        ("opted_out", &opted_out),
+        ("erased", &saved),
+    ];
+    let of_conversations = [0, 1].map(|at| json!(["tidegate.customer.erased.v1", null, erased["conversations"][at]]));
+    assert_eq!(seen, [&of_records.map(|(kind, id)| event(kind, id))[..], &of_conversations].concat());
+}

@@ -107,12 +107,13 @@ pub(super) fn callback_status(node: &Node, name: &str, query: &str, body: &str) 
     let settings: Vec<_> = profile.settings().iter().map(|key| (key.clone(), "42".to_owned())).collect();
     let account = kit::Account::new(&profile, &url(name), &secrets, &settings).expect("an account");
     let (seconds, millis) = (now_s().to_string(), (now_s() * 1_000).to_string());
+    let id = blake3::hash(body.as_bytes()).to_hex();
     let mut lines = vec![
         ("x-telegram-bot-api-secret-token", SECRET),
         ("x-lark-request-timestamp", seconds.as_str()),
         ("x-lark-request-nonce", "1"),
         ("timestamp", millis.as_str()),
-        ("webhook-id", "1"),
+        ("webhook-id", id.as_str()),
         ("webhook-timestamp", seconds.as_str()),
     ];
     let mut headers = HeaderMap::new();
@@ -140,4 +141,36 @@ pub(super) fn sms(node: &Node, from: &str, text: &str) {
 /// A callback of WhatsApp with one item in one list.
 pub(super) fn whatsapp(list: &str, item: &Value) -> Value {
     json!({"entry": [{"changes": [{"value": {"metadata": {"phone_number_id": "42"}, list: [item]}}]}]})
+}
+
+/// Feishu's profile without its cipher, because the mock does not encrypt its callbacks.
+pub(super) fn plain_feishu() -> String {
+    let feishu = kit::builtin("feishu").expect("a profile");
+    feishu.replace(&feishu[feishu.find("[cipher]").expect("a cipher")..feishu.find("[signature]").expect("a signature")], "")
+}
+
+/// A customer writes to the account of a profile, in a chat that has their id.
+#[track_caller]
+pub(super) fn write(node: &Node, profile: &str, from: &str, text: &str) {
+    let body = match profile {
+        "twilio" => return sms(node, from, text),
+        "whatsapp" => whatsapp("messages", &json!({"from": from, "id": "m", "text": {"body": text}})),
+        "telegram" => json!({"update_id": 1, "message": {"message_id": 5, "chat": {"id": from, "type": "private"}, "text": text}}),
+        "messenger" => json!({"object": "page", "entry": [{"id": "42", "messaging": [
+            {"sender": {"id": from}, "recipient": {"id": "42"}, "message": {"mid": "m", "text": text}}]}]}),
+        "feishu" => {
+            json!({"header": {"event_type": "im.message.receive_v1", "token": SECRET}, "event": {"sender": {"sender_id": {"open_id": from}},
+            "message": {"message_id": "m", "chat_id": from, "message_type": "text", "content": json!({"text": text}).to_string()}}})
+        }
+        "dingtalk" => {
+            json!({"conversationId": from, "conversationType": "1", "msgId": "m", "senderStaffId": from, "msgtype": "text",
+            "text": {"content": text}})
+        }
+        "douyin" => json!({"event": "im_receive_msg", "client_key": "k", "from_user_id": from, "to_user_id": "42",
+            "content": {"message_type": "text", "text": text, "server_message_id": "m", "conversation_short_id": "c"}}),
+        "weibo" => json!({"type": "text", "receiver_id": 1, "sender_id": from, "created_at": "Mon", "text": text, "data": {}}),
+        "signed" => json!({"customer": from, "text": text}),
+        _ => panic!("no message is known for the profile {profile}"),
+    };
+    callback(node, profile, &format!("timestamp={}000&nonce=1", now_s()), &body.to_string());
 }

@@ -1,6 +1,7 @@
 //! Campaigns' messages and agents' files on provider accounts, with a mock provider on loopback.
 
 mod campaigns;
+mod every_channel;
 mod files;
 mod identities;
 mod mock;

@@ -358,3 +358,25 @@ fn a_reload_adds_moves_and_removes_a_mailbox_with_its_listener() {
     ask(&node, ADMIN, "POST", &format!("{MAILBOX}/authorize"), Value::Null).problem(409, "declared-in-file");
     reload(&format!("{table}'{second}'"), "", (&second, false));
 }
+
+#[test]
+fn two_tenants_name_a_mailbox_alike_and_each_gets_its_own_mail() {
+    let relay = Relay::start();
+    let site = site(&format!("\n[[tenant]]\nid = 2\npolicy = 'policy.toml'\n{LOOPBACK}"));
+    let node = site.start();
+    let second = "tenants/2/resources/email/support";
+    assert_eq!(ok(&node, ADMIN, "PUT", MAILBOX, posted(SUPPORT, &relay))["settings"]["public_id"], Value::Null);
+    assert_eq!(ok(&node, ADMIN, "PUT", second, posted("help@other.example", &relay))["settings"]["public_id"], "support.2");
+    assert_eq!([post(&node, "support", "first"), post(&node, "support.2", "second")], [204; 2]);
+    assert_eq!([letters(&node, 1), letters(&node, 2)], [[["Order\n\nfirst"]], [["Order\n\nsecond"]]]);
+
+    let mut taken = posted("help@other.example", &relay);
+    taken["settings"]["public_id"] = json!("support");
+    ask(&node, ADMIN, "PUT", second, taken).problem(409, "already-taken");
+    // Links in sent mail have the id, so it stays when the name is free again.
+    ok(&node, ADMIN, "DELETE", MAILBOX, Value::Null);
+    assert_eq!(ok(&node, ADMIN, "PUT", second, posted("help@other.example", &relay))["settings"]["public_id"], "support.2");
+    node.terminate();
+    let node = site.start();
+    assert_eq!(post(&node, "support.2", "third"), 204);
+}

@@ -32,6 +32,16 @@ impl Stream {
         Self { status: first.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a status"), lines }
     }
 
+    /// The next events of an event stream.
+    pub fn events(self, count: usize) -> Vec<Value> {
+        assert_eq!(self.status, 200);
+        let data = self
+            .lines
+            .lines()
+            .filter_map(|line| serde_json::from_str::<Value>(line.expect("an event").strip_prefix("data:")?).ok());
+        data.filter(|event| event["type"].is_string()).take(count).collect()
+    }
+
     /// Everything that it sends until the node ends it.
     #[track_caller]
     pub fn rest(self) -> String {

@@ -3,6 +3,7 @@
 mod adherence;
 mod agents;
 mod day;
+mod erasure;
 mod forecast;
 mod golden;
 mod node;

@@ -8,6 +8,7 @@ mod init;
 mod memberships;
 mod passwords;
 mod tenant_audit;
+mod token_creators;
 
 use super::configured::Site;
 use crate::support::node::{Answer, Node};

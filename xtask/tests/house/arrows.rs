@@ -21,6 +21,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("tidegate-wire", &["tidegate-model"]),
     ("tidegate-remote", &["tidegate-model", "tidegate-wire"]),
     ("tidegate-cipher", &[]),
+    ("tidegate-identity", &["tidegate-model"]),
     ("tidegate-http", &["tidegate-model"]),
     ("tidegate-cell", &["tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model"]),
     (
@@ -77,12 +78,21 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     (
         "tidegate-people",
-        &["tidegate-core", "tidegate-feature", "tidegate-http", "tidegate-model", "tidegate-node", "tidegate-store"],
+        &[
+            "tidegate-core",
+            "tidegate-feature",
+            "tidegate-http",
+            "tidegate-identity",
+            "tidegate-model",
+            "tidegate-node",
+            "tidegate-store",
+        ],
     ),
     (
         "tidegate-api",
         &[
             "tidegate-people",
+            "tidegate-identity",
             "tidegate-diagnostics",
             "tidegate-feature",
             "tidegate-cell",
@@ -169,6 +179,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
         &[
             "tidegate-channels",
             "tidegate-cipher",
+            "tidegate-identity",
             "tidegate-core",
             "tidegate-exchange",
             "tidegate-feature",
@@ -213,10 +224,13 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("tidegate-ai", &["tidegate-answers", "tidegate-model", "tidegate-model-client"]),
     ("tidegate-answers", &["tidegate-model"]),
     ("tidegate-model-client", &["tidegate-http"]),
-    ("tidegate-channels", &["tidegate-http", "tidegate-model"]),
+    ("tidegate-channels", &["tidegate-http", "tidegate-identity", "tidegate-model"]),
     ("tidegate-email", &["tidegate-channels", "tidegate-cipher", "tidegate-http", "tidegate-model"]),
     ("tidegate-media", &[]),
-    ("tidegate-voice", &["tidegate-answers", "tidegate-channels", "tidegate-http", "tidegate-media", "tidegate-model"]),
+    (
+        "tidegate-voice",
+        &["tidegate-answers", "tidegate-channels", "tidegate-http", "tidegate-identity", "tidegate-media", "tidegate-model"],
+    ),
     ("tidegate-sim", &["tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model", "tidegate-outcomes"]),
     ("tidegate-plan", &["tidegate-core", "tidegate-model", "tidegate-sim"]),
     ("tidegate-exchange", &["tidegate-sim"]),

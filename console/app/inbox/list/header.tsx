@@ -58,7 +58,7 @@ export function ListTabs(): VNode {
         <button type="button" key={list} data-list={list} title={list === "mentions" ? t("list-mentions") : undefined}
           aria-pressed={filters.list.value === list} onClick={() => chooseList(list)}>
           {list === "mentions" ? <AtSign size={16} role="img" aria-label={t("list-mentions")} /> : t(`list-${list}`)}
-          {counts[list] && <small>{counts[list]}</small>}
+          {(counts[list] || list === "unassigned") && <small>{counts[list]}</small>}
         </button>
       ))}
     </div>

@@ -3,7 +3,7 @@
 use std::{collections::HashMap, net::SocketAddr, sync::Arc, sync::Mutex, time::SystemTime};
 use tidegate_model::ConversationId;
 use tidegate_model::port::{BoxFuture, Delivery, PushAnswer};
-use tidegate_server::channel::{Channel, Check, Host, Running, Started};
+use tidegate_server::channel::{Channel, Check, Host, Running, Sender, Started};
 use tidegate_server::{Account, Server};
 use tokio::{net::UdpSocket, task::AbortHandle};
 
@@ -30,9 +30,9 @@ impl Channel for Udp {
             let task = tokio::spawn(async move {
                 let mut text = [0; 1_024];
                 while let Ok((length, from)) = socket.recv_from(&mut text).await {
-                    let (conversation, id) = (Host::conversation(&account, &from.to_string()), format!("{:?}", SystemTime::now()));
-                    customers.lock().unwrap().insert(conversation, (socket.clone(), from));
-                    let _may_be_lost = host.message(&account, conversation, id.as_bytes(), &text[..length]).await;
+                    let (sender, id) = (Sender::new("udp", &from.to_string()), format!("{:?}", SystemTime::now()));
+                    customers.lock().unwrap().insert(Host::conversation(&account, &from.to_string()), (socket.clone(), from));
+                    let _may_be_lost = host.message_from(&account, &sender, id.as_bytes(), &text[..length]).await;
                 }
             });
             running.1.push(task.abort_handle());

@@ -150,6 +150,7 @@ pub(super) fn operations() -> Vec<Op> {
             .shape("AgentRemoved", shape::open_object(&[("seat", shape::any_text())]))
             .answer(200, "The agent is removed.", json("AgentRemoved"))
             .problems(&["unknown-agent", "unknown-parameter", "contradictory", "unfit", "resource-in-use"]),
+        super::former_agents::operation(),
         listing(get("/v1/tenants/{tenant}/seats", seats::list))
             .named("seats", "listSeats", "List seats with presence and capacity")
             .answers::<seats::SeatPage>(200, "One page of results."),

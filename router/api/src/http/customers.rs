@@ -6,10 +6,10 @@ use super::checks::{self, Query};
 use super::conversations::CUSTOMER_BYTES_MAX;
 use super::errors::to_problem;
 use super::op::Op;
-use super::{idempotency, shape};
+use super::{Api, idempotency, shape};
 use tidegate_http::Problem;
 use tidegate_model::{CustomerId, TenantId};
-use tidegate_people::internal::{Customer, Directory, Identity};
+use tidegate_people::internal::{Country, Customer, Identity};
 
 /// How an id is to be read.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -19,6 +19,7 @@ pub(super) enum Form {
     Decimal,
 }
 
+const NUMBER_DIGITS_MIN: usize = 7;
 pub(super) const FORM: &str = "customer_form";
 pub(super) const FORMS: [(&str, Form); 3] = [("own", Form::Own), ("hex", Form::Hex), ("decimal", Form::Decimal)];
 
@@ -28,7 +29,28 @@ fn is_id(text: &str) -> bool {
 
 /// Whether an id is a number or an address at which a channel may know the customer under another id.
 pub(super) fn is_address(text: &str) -> bool {
-    Identity::parse(text).is_some() || text.starts_with("wechat:")
+    Identity::parse(text).is_some() || Identity::own(text).at_channel().is_some()
+}
+
+/// Whether a customer was found by a number, however it was written.
+pub(super) fn has_number(customer: &Customer) -> bool {
+    matches!(customer.records()[0].details().identities[..], [Identity::Phone(_)])
+}
+
+/// The numbers that digits without `+` could be: dialled in the country of one of the tenant's lines, or with a country code.
+async fn dialled(api: &Api, tenant: TenantId, text: &str) -> Vec<Identity> {
+    let digits: String = text.chars().filter(|c| c.is_numeric()).collect();
+    if digits.len() < NUMBER_DIGITS_MIN || text.contains(char::is_alphabetic) {
+        return Vec::new();
+    }
+    let resources = match api.resources() {
+        Ok(resources) => resources.list(tenant).await,
+        Err(_) => Vec::new(),
+    };
+    let countries = resources.iter().filter_map(|one| Country::of(one.settings.get("country")?.as_str()?).ok());
+    let mut numbers: Vec<_> = countries.filter_map(|country| Identity::phone(text, Some(country)).ok()).collect();
+    numbers.extend(Identity::phone(&format!("+{}", digits.strip_prefix("00").unwrap_or(&digits)), None));
+    numbers
 }
 
 /// The customers that an id could mean.
@@ -65,12 +87,8 @@ pub(super) fn in_query(tenant: TenantId, query: &Query<'_>) -> Result<Option<Vec
 }
 
 /// Every customer of the directory whom an id could mean.
-pub(super) async fn matches(
-    directory: &Directory<'_>,
-    tenant: TenantId,
-    text: &str,
-    form: Option<Form>,
-) -> Result<Vec<Customer>, Problem> {
+pub(super) async fn matches(api: &Api, tenant: TenantId, text: &str, form: Option<Form>) -> Result<Vec<Customer>, Problem> {
+    let directory = api.directory(tenant)?;
     let own = idempotency::customer_of(tenant, text);
     let readings = readings(tenant, text, form)?;
     let mut found = Vec::new();
@@ -82,27 +100,31 @@ pub(super) async fn matches(
     }
     let mut identities: Vec<_> = readings.into_iter().filter(|id| *id != own).map(|id| Identity::Derived(id.0)).collect();
     identities.extend(checks::hexadecimal(text).filter(|_| text.len() == 32 && form.is_none()).map(Identity::Conversation));
-    for identity in identities {
-        let id = |customer: &Customer| directory.id_of(&customer.records()[0]);
-        let customer = directory.find(&identity).await.map_err(to_problem)?;
-        found.extend(customer.filter(|customer| found.iter().all(|other| id(other) != id(customer))));
+    let add = async |found: &mut Vec<Customer>, identities: Vec<Identity>| {
+        for identity in identities {
+            let id = |customer: &Customer| directory.id_of(&customer.records()[0]);
+            let customer = directory.find(&identity).await.map_err(to_problem)?;
+            found.extend(customer.filter(|customer| found.iter().all(|other| id(other) != id(customer))));
+        }
+        Ok::<_, Problem>(())
+    };
+    add(&mut found, identities).await?;
+    // Digits are somebody's id before they are a number.
+    if found.is_empty() && form.is_none_or(|form| form == Form::Own) {
+        add(&mut found, dialled(api, tenant, text).await).await?;
     }
     Ok(found)
 }
 
 /// The customer whom the parameter `customer` names, if they are saved or it is a number or an address.
-pub(super) async fn saved_in_query(
-    directory: &Directory<'_>,
-    tenant: TenantId,
-    query: &Query<'_>,
-) -> Result<Option<Customer>, Problem> {
+pub(super) async fn saved_in_query(api: &Api, tenant: TenantId, query: &Query<'_>) -> Result<Option<Customer>, Problem> {
     let Some(text) = named_in(query)?.filter(|text| is_id(text)) else { return Ok(None) };
     let form = query.choice(FORM, &FORMS)?;
-    let mut found = matches(directory, tenant, &text, form).await?;
+    let mut found = matches(api, tenant, &text, form).await?;
     if found.len() > 1 && found.iter().any(Customer::is_saved) {
         return Err(ambiguous());
     }
-    Ok(found.pop().filter(|customer| customer.is_saved() || is_address(&text)))
+    Ok(found.pop().filter(|customer| customer.is_saved() || has_number(customer) || is_address(&text)))
 }
 
 /// The one customer among those that were found.

@@ -24,9 +24,10 @@ use tidegate_history::internal::{CallSearch, chat_sender, conversations_with_mai
 use tidegate_http::Problem;
 use tidegate_model::Timestamp;
 use tidegate_model::ids::{ConversationId, CustomerId, TenantId};
+use tidegate_model::output::CustomerChange;
 use tidegate_model::port::{BoxFuture, Ingress as _};
 use tidegate_node::node::{Erased, NodeHandle};
-use tidegate_people::internal::{Customer, Directory, ERASED_REASON, ErasurePlan, Error, Identity, Removal};
+use tidegate_people::internal::{Customer, ERASED_REASON, ErasurePlan, Error, Identity, Removal, announce};
 use tidegate_store::internal::is_record_key;
 use tidegate_store::keys::{EraseError, Whom};
 use utoipa::ToSchema;
@@ -76,18 +77,8 @@ impl Erasure {
     }
 }
 
-/// Erases the rows of campaigns that belong to these customers or conversations. It gives the conversations of each row.
-pub type EraseRows = Box<
-    dyn Fn(TenantId, Vec<CustomerId>, Vec<ConversationId>) -> BoxFuture<Result<Vec<Vec<ConversationId>>, Problem>> + Send + Sync,
->;
-
-/// Makes it part of every erasure. Only the first call counts.
-pub fn erase_rows_with(api: &Api, erase: EraseRows) {
-    api.inner.erase_rows.get_or_init(|| erase);
-}
-
 pub(super) async fn erase_rows(api: &Api, tenant: TenantId, whose: &[Whom]) -> Result<Vec<Vec<ConversationId>>, Problem> {
-    let Some(erase) = api.inner.erase_rows.get() else { return Ok(Vec::new()) };
+    let Some(features) = api.inner.features.get() else { return Ok(Vec::new()) };
     let (mut customers, mut conversations) = (Vec::new(), Vec::new());
     for whom in whose {
         match *whom {
@@ -95,7 +86,7 @@ pub(super) async fn erase_rows(api: &Api, tenant: TenantId, whose: &[Whom]) -> R
             Whom::Conversation(id) => conversations.push(id),
         }
     }
-    erase(tenant, customers, conversations).await
+    features.erase(tenant, customers, conversations).await
 }
 
 /// A row links its customer to the conversations with all its addresses. They are erased or named like other linked ones.
@@ -173,15 +164,15 @@ fn problem(error: EraseError) -> Problem {
 
 /// Every customer whom a path could mean.
 async fn meant(
-    directory: &Directory<'_>,
+    api: &Api,
     tenant: TenantId,
     (target, form): (Target<'_>, Option<customers::Form>),
 ) -> Result<Vec<Customer>, Problem> {
     match target {
-        Target::Customer(text) => customers::matches(directory, tenant, text, form).await,
+        Target::Customer(text) => customers::matches(api, tenant, text, form).await,
         Target::Conversation(text) => {
             let conversation = Identity::Conversation(checks::conversation(text)?.0);
-            directory.find(&conversation).await.map(Vec::from_iter).map_err(to_problem)
+            api.directory(tenant)?.find(&conversation).await.map(Vec::from_iter).map_err(to_problem)
         }
     }
 }
@@ -194,7 +185,7 @@ async fn sender_ids(
     with_linked: bool,
 ) -> Option<Vec<CustomerId>> {
     let (directory, mut ids) = (api.directory(tenant).ok()?, Vec::new());
-    let found = meant(&directory, tenant, path).await.ok()?;
+    let found = meant(api, tenant, path).await.ok()?;
     for customer in &found {
         ids.extend(directory.customer_ids(customer, with_linked).await.ok()?);
     }
@@ -232,9 +223,13 @@ async fn in_directory(
         Err(_) if !ends_contacts => return Ok(None),
         directory => directory?,
     };
-    let mut found = meant(&directory, tenant, path).await?;
-    let is_address = matches!(path.0, Target::Customer(text) if customers::is_address(text));
-    if !ends_contacts && !is_address && !found.iter().any(Customer::is_saved) {
+    let mut found = meant(api, tenant, path).await?;
+    let mut is_needed = ends_contacts || matches!(path.0, Target::Customer(text) if customers::is_address(text));
+    for customer in &found {
+        is_needed |=
+            customer.is_saved() || customers::has_number(customer) || directory.has_predecessor(customer).map_err(to_problem)?;
+    }
+    if !is_needed {
         return Ok(None);
     }
     if found.len() > 1 { Err(customers::ambiguous()) } else { Ok(found.pop()) }
@@ -249,7 +244,7 @@ async fn store_call_records(
     ends_contacts: bool,
 ) -> Option<()> {
     let directory = api.directory(tenant).ok()?;
-    let customer = meant(&directory, tenant, path).await.ok()?.pop()?;
+    let customer = meant(api, tenant, path).await.ok()?.pop()?;
     let plan = match plan {
         Some(plan) => plan,
         None => &directory.plan_erasure(&customer).await.ok()?,
@@ -363,6 +358,9 @@ impl Request<'_> {
         if let Some(customer) = &customer {
             plan = Some(api.directory(id)?.plan_erasure(customer).await.map_err(to_problem)?);
         }
+        if let (Some(plan), Target::Conversation(text)) = (&mut plan, target) {
+            plan.include(checks::conversation(text)?);
+        }
         if cancels {
             names::keep_reason(api, id, ERASED_REASON).await?;
         }
@@ -421,7 +419,12 @@ impl Request<'_> {
         let kept = kinds::ALL.iter().filter(|kind| matches!(kind.on_erase, OnErase::KeptAsHash | OnErase::KeptAsIds));
         let customers = whose.iter().filter_map(|whom| if let Whom::Customer(id) = whom { Some(id.0) } else { None }).collect();
         let conversations = erased.conversations.iter().map(|id| id.0).collect();
+        let gone: Vec<_> = records.iter().map(|record| (CustomerId(*record), ConversationId::NONE)).collect();
         api.people().note_removal(id, &Removal::Erasure { customers, conversations, records, cancels }).await;
+        let gone = gone.into_iter().chain(erased.conversations.iter().map(|conversation| (CustomerId::NONE, *conversation)));
+        for (customer, conversation) in gone.collect::<Vec<_>>() {
+            announce(node, id, CustomerChange::Erased, customer, conversation).await;
+        }
         api.people().scrub_records().await;
         let named_all = |ids: &[ConversationId]| ids.iter().map(|id| format!("{:032x}", id.0)).collect::<Vec<_>>();
         Ok(Erasure {

@@ -11,13 +11,12 @@ use super::Api;
 use super::errors::to_problem;
 use axum::http::{HeaderMap, StatusCode};
 use parking_lot::Mutex;
-use sha2::{Digest as _, Sha256};
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_http::Problem;
-use tidegate_model::identity::Evidence;
-use tidegate_model::ids::{AccountId, CommandId, ConversationId, CustomerId, EventId, IdentityId, TenantId};
+use tidegate_identity::internal::{customer_id, digest, id_in};
+use tidegate_model::ids::{AccountId, CommandId, ConversationId, CustomerId, EventId, TenantId};
 use tidegate_model::time::Millis;
 use tidegate_store::auth::AdminGrant;
 use tokio::time::Instant;
@@ -55,7 +54,7 @@ impl Key {
 
     /// The event of a customer's act under this key.
     pub(super) fn event(&self) -> EventId {
-        EventId(first(digest("tidegate/api/event/1", &[&self.0])))
+        EventId(id_in(digest("tidegate/api/event/1", &[&self.0])))
     }
 
     /// The key together with its holder's tenant, for a path that names none.
@@ -72,64 +71,36 @@ impl Key {
 
     /// The conversation of the task that is created under this key.
     pub(super) fn conversation(&self) -> ConversationId {
-        ConversationId(first(digest("tidegate/api/task/1", &[&self.0])))
+        ConversationId(id_in(digest("tidegate/api/task/1", &[&self.0])))
     }
 
     /// A hash of a JSON body, whatever its layout. The log does not hold the key, so this reveals nothing after an erasure.
     pub(super) fn fingerprint(&self, body: &[u8]) -> u32 {
         let mut body: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
         body.sort_all_objects();
-        first(digest("tidegate/api/fingerprint/1", &[&self.0, body.to_string().as_bytes()])) as u32
+        id_in(digest("tidegate/api/fingerprint/1", &[&self.0, body.to_string().as_bytes()])) as u32
     }
 
     /// The id of the batch that a write with this key and body commits.
     pub(super) fn batch(&self, body: &[u8]) -> u128 {
-        first(digest("tidegate/api/batch/1", &[&self.0, body]))
+        id_in(digest("tidegate/api/batch/1", &[&self.0, body]))
     }
 
     /// The command of a seat's act under this key.
     pub(super) fn command(&self) -> CommandId {
-        CommandId(first(digest("tidegate/api/command/1", &[&self.0])))
+        CommandId(id_in(digest("tidegate/api/command/1", &[&self.0])))
     }
 }
 
 /// The conversation of a platform's customer on an account: the same ids always name the same conversation.
 pub(super) fn conversation_of(account: AccountId, customer: &str) -> ConversationId {
-    ConversationId(first(digest("tidegate/api/conversation/1", &[&account.0.to_le_bytes(), customer.as_bytes()])))
-}
-
-/// The threads that a provider's channel and an added one name after a customer's address, as they derive them.
-pub(super) fn threads_of(account: AccountId, address: &str) -> [ConversationId; 2] {
-    ["tidegate/provider/conversation/1", "tidegate/channel/conversation/1"]
-        .map(|domain| ConversationId(first(digest(domain, &[&account.0.to_le_bytes(), address.as_bytes()]))))
+    ConversationId(id_in(digest("tidegate/api/conversation/1", &[&account.0.to_le_bytes(), customer.as_bytes()])))
 }
 
 /// A platform's customer: the one that the web channel derives from a signed identity with the same id.
 #[must_use]
 pub fn customer_of(tenant: TenantId, customer: &str) -> CustomerId {
-    let wide = first(digest("tidegate/web/customer/1", &[&tenant.0.to_le_bytes(), customer.as_bytes()]));
-    CustomerId(((wide >> 64) as u64).max(1))
-}
-
-/// What a customer proved to hold, as the channels derive it: the same wherever it was proved, and of another tenant another one.
-pub(super) fn identity_of(tenant: TenantId, by: Evidence, value: &str) -> IdentityId {
-    IdentityId(first(digest("tidegate/identity/1", &[&tenant.0.to_le_bytes(), by.slug().as_bytes(), value.as_bytes()])))
-}
-
-/// SHA-256 over length-prefixed parts under a domain: as the channels derive theirs.
-fn digest(domain: &str, parts: &[&[u8]]) -> [u8; 32] {
-    let mut hash = Sha256::new();
-    for part in std::iter::once(domain.as_bytes()).chain(parts.iter().copied()) {
-        hash.update((part.len() as u64).to_le_bytes());
-        hash.update(part);
-    }
-    hash.finalize().into()
-}
-
-fn first(digest: [u8; 32]) -> u128 {
-    let mut first = [0_u8; 16];
-    first.copy_from_slice(&digest[..16]);
-    u128::from_be_bytes(first).max(1)
+    customer_id(tenant, customer)
 }
 
 #[derive(Default)]
@@ -330,6 +301,8 @@ impl Drop for Held {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use tidegate_identity::internal::proof_id;
+    use tidegate_model::identity::Evidence;
 
     /// Golden values: ids live in logs, so no derivation may change unnoticed.
     #[test]
@@ -348,7 +321,7 @@ mod tests {
         assert_eq!(format!("{:032x}", key.event().0), GOLDEN_EVENT);
         assert_eq!(format!("{:016x}", customer_of(TenantId(1), "user-1").0), GOLDEN_CUSTOMER);
         assert_eq!(
-            format!("{:032x}", identity_of(TenantId(1), Evidence::UnionId, "o6_bmasdasdsad6_2sgVt7hMZOPfL").0),
+            format!("{:032x}", proof_id(TenantId(1), Evidence::UnionId, "o6_bmasdasdsad6_2sgVt7hMZOPfL").0),
             GOLDEN_IDENTITY
         );
     }

@@ -23,6 +23,7 @@ mod errors;
 mod etags;
 mod explain;
 mod export;
+mod former_agents;
 mod forward;
 mod held_grant;
 mod history;
@@ -137,7 +138,7 @@ struct Inner {
     mail_sign_in: OnceLock<Arc<dyn mail_sign_in::MailSignIn>>,
     knowledge: OnceLock<Arc<dyn knowledge::KnowledgeService>>,
     mounted: parking_lot::Mutex<Vec<Arc<tidegate_feature::internal::Endpoint>>>,
-    erase_rows: OnceLock<erase::EraseRows>,
+    features: OnceLock<Box<dyn removals::FeatureRecords>>,
     moves: OnceLock<Arc<dyn moves::TenantMoves>>,
     drills: OnceLock<Vec<TenantId>>,
     /// Those whose quotas allow drills now.
@@ -193,7 +194,7 @@ impl Api {
             mail_sign_in: OnceLock::new(),
             knowledge: OnceLock::new(),
             mounted: parking_lot::Mutex::default(),
-            erase_rows: OnceLock::new(),
+            features: OnceLock::new(),
             moves: OnceLock::new(),
             drills: OnceLock::new(),
             drills_allowed: Mutex::default(),

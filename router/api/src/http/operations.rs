@@ -20,7 +20,7 @@ use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX, REQUEST_SKILLS_MAX,
 use tidegate_model::survey::Question;
 use tidegate_node::webhook::URL_BYTES_MAX;
 use tidegate_store::auth::{GRACE_S_MAX, LIFE_S_MAX, LIFE_S_MIN, Permission, Role};
-use tidegate_store::events::{EVENT_TYPES, PATTERNS_MAX};
+use tidegate_store::events::{CUSTOMER_EVENT_TYPES, EVENT_TYPES, PATTERNS_MAX};
 use utoipa::openapi::{RefOr, Schema};
 
 const NAME: usize = NAME_BYTES_MAX;
@@ -647,9 +647,12 @@ fn events() -> Vec<Op> {
     kinds.sort();
     kinds.dedup();
     let kinds: Vec<&str> = kinds.iter().map(String::as_str).collect();
+    // The first list is closed.
+    let customers: Vec<_> = CUSTOMER_EVENT_TYPES.iter().map(|kind| kind.replace('.', "\\.")).collect();
+    let kind = || shape::one_of(vec![shape::words(&kinds), shape::pattern(format!("^({}|customer\\.\\*)$", customers.join("|")))]);
     let settings = || {
         vec![
-            ("types", false, shape::list(shape::words(&kinds), PATTERNS_MAX)),
+            ("types", false, shape::list(kind(), PATTERNS_MAX)),
             ("include_bodies", false, shape::switch()),
             ("paused", false, shape::switch()),
         ]

@@ -34,7 +34,7 @@ use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::port::{AgentGrant, PortError};
 use tidegate_model::time::Millis;
-use tidegate_people::internal::Error;
+use tidegate_people::internal::{AgentKey, Error, Removal};
 use tidegate_store::auth::{
     AdminGrant, GRACE_S_MAX, LIFE_S_MAX, LIFE_S_MIN, Minted, NewToken, Permission, Role, TokenView, TokensError,
 };
@@ -61,6 +61,9 @@ impl Api {
     fn token_row(&self, view: &TokenView) -> Value {
         let mut row = json!(view);
         row["name"] = json!(given_token_name(&view.name));
+        if let Some(creator) = self.people().creator_of(view) {
+            row["created_by"] = json!(given_token_name(&creator));
+        }
         let vocabulary = self.vocabulary_of(&view.id);
         if vocabulary.is_pinned() {
             row["vocabulary"] = json!(vocabulary);
@@ -130,6 +133,9 @@ async fn minted(
         ready.api.may_mint().await?;
         let minted = blocking(make).await?;
         ready.api.people().tell_of_token(&minted.view.id).await;
+        if status == StatusCode::CREATED {
+            ready.api.people().note_creator(&minted.view, &ready.grant).await;
+        }
         text = Some(minted.text);
         Ok(Answer::of(status, &ready.api.token_row(&minted.view)))
     };
@@ -155,6 +161,7 @@ pub(super) async fn revoke(Path(id): Path<String>, asked: Asked) -> Result<Respo
         let why = "the token is revoked on this node, and will be on the others once they respond; retry to confirm";
         return Err(Problem::of("busy", why).after(Millis(1_000)));
     }
+    asked.api.people().note_removal(TenantId::NONE, &Removal::Token { id: view.id.clone() }).await;
     Ok(detailed(Json(asked.api.token_row(&view)).into_response(), &view))
 }
 
@@ -208,6 +215,10 @@ pub(super) async fn seat(Path((tenant, seat)): Path<(String, String)>, sent: Sen
     if access.disabled {
         return Err(disabled());
     }
+    api.people()
+        .note_drawer(AgentKey { tenant, seat, removals: access.removals }, &ready.grant, life_s)
+        .await
+        .map_err(to_problem)?;
     let token = security.desk.desk_token_of(&AgentGrant { tenant, seat }, access.generation, life_s);
     let token = token.map_err(|_| Problem::internal("the desk token could not be signed"))?;
     let answer = json!({ "seat": seat.0.to_string(), "token": token, "life_s": life_s });

@@ -31,6 +31,8 @@ use tokio::time::{Instant, sleep};
 /// Between two looks, while something is about to happen and otherwise.
 const SOON: Duration = Duration::from_millis(25);
 const LATER: Duration = Duration::from_millis(500);
+/// How long a starting node waits to hear every other.
+const FIRST_NEWS: Duration = Duration::from_secs(3);
 /// How often an operator is told why the records cannot be changed.
 const TELL_EVERY: Duration = Duration::from_secs(10);
 const SWEEP_EVERY: Duration = Duration::from_secs(600);
@@ -52,6 +54,15 @@ async fn stages(cluster: &Cluster, nodes: &BTreeSet<NodeId>) -> Vec<(NodeId, Res
         (node, answer.and_then(|answer| if let Answer::Stage(stage) = answer { Ok(stage) } else { Err(WireError::Lost) }))
     };
     join_all(nodes.iter().copied().filter(|node| *node != cluster.me()).map(stage)).await
+}
+
+/// Whether every node is there and supports the record store, so that its group is about to be founded.
+pub(super) async fn is_due(cluster: &Cluster) -> bool {
+    let until = Instant::now() + FIRST_NEWS;
+    while cluster.known_by_all().is_none() && Instant::now() < until {
+        sleep(SOON).await;
+    }
+    cluster.known_by_all() >= Some(since::RECORD_STORE) && cluster.silent().is_empty()
 }
 
 /// Whether a majority has not left the documents, so that no record can have been acknowledged, and nobody has records to give.

@@ -28,6 +28,8 @@ const KEPT_BYTES: usize = 32 << 20;
 /// How long a proposal may take before it is made again.
 const OUTCOME_WAIT: Duration = Duration::from_secs(3);
 const BARRIER_WAIT: Duration = Duration::from_secs(4);
+/// How long a starting node is not ready for the sake of a group that is about to be founded.
+const FOUNDING_WAIT: Duration = Duration::from_secs(10);
 const AFTER_FAILURE: Duration = Duration::from_secs(1);
 const HAND_OVER: Duration = Duration::from_secs(1);
 
@@ -46,6 +48,7 @@ pub(crate) struct RecordLog {
     pub(super) replaced: Notify,
     applied: watch::Sender<u64>,
     waiting: Mutex<HashMap<u128, watch::Sender<Applied>>>,
+    began: Instant,
 }
 
 /// Ends a wait for an outcome, also when its future is dropped.
@@ -67,6 +70,7 @@ impl RecordLog {
             replaced: Notify::new(),
             applied: watch::Sender::new(0),
             waiting: Mutex::default(),
+            began: Instant::now(),
         }
     }
 
@@ -174,7 +178,10 @@ impl RecordLog {
 
     /// See [`Cluster::catch_up_on_records`].
     pub(super) async fn catch_up(&self, cluster: &Cluster) -> bool {
-        if self.documents.ordered().records().is_none() && super::founding::has_no_group(cluster).await {
+        // Were a new cluster ready before its group, a node that dies then would be left out, and the group would need both others.
+        let awaits_founding = async || self.began.elapsed() < FOUNDING_WAIT && super::founding::is_due(cluster).await;
+        if self.documents.ordered().records().is_none() && !awaits_founding().await && super::founding::has_no_group(cluster).await
+        {
             return true;
         }
         let pass = async {

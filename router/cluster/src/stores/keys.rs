@@ -61,6 +61,24 @@ impl Settling {
 const NOT_NOW: PortError = PortError::AskAgain { leader: None };
 
 #[doc(hidden)]
+/// Whose keys an erasure destroys.
+#[derive(Clone, Copy)]
+pub(crate) enum Erasing {
+    /// All of a customer, who is named by their id or else by a conversation.
+    Customer(CustomerId, ConversationId),
+    /// That of one conversation.
+    Alone(ConversationId),
+}
+
+/// As [`Cluster::erase`], for this conversation and no other of its customer.
+pub async fn erase_alone(
+    cluster: &Cluster,
+    tenant: TenantId,
+    conversation: ConversationId,
+) -> Result<Vec<ConversationId>, EraseError> {
+    cluster.erase_keys(tenant, Erasing::Alone(conversation)).await
+}
+
 impl Cluster {
     /// Resolves once a thread has a key under which this node, leading, may seal.
     pub(crate) async fn settle(&self, need: Need) -> Answer {
@@ -196,10 +214,14 @@ impl Cluster {
     /// # Errors
     /// [`EraseError`].
     pub async fn erase(&self, tenant: TenantId, whom: Whom) -> Result<Vec<ConversationId>, EraseError> {
-        let (customer, conversation) = match whom {
-            Whom::Customer(customer) => (customer, ConversationId::NONE),
-            Whom::Conversation(conversation) => (CustomerId::NONE, conversation),
+        let erasing = match whom {
+            Whom::Customer(customer) => Erasing::Customer(customer, ConversationId::NONE),
+            Whom::Conversation(conversation) => Erasing::Customer(CustomerId::NONE, conversation),
         };
+        self.erase_keys(tenant, erasing).await
+    }
+
+    async fn erase_keys(&self, tenant: TenantId, erasing: Erasing) -> Result<Vec<ConversationId>, EraseError> {
         let until = Instant::now() + ERASE_PATIENCE;
         let mut again = false;
         loop {
@@ -209,9 +231,13 @@ impl Cluster {
             let leader = self.inner.group.status().leader;
             let told = match leader {
                 Some(leader) if leader != self.inner.me => {
-                    self.ask_depot(leader, &Asked::Erase(tenant, customer, conversation, again), ERASE_ANSWER).await
+                    let request = match erasing {
+                        Erasing::Customer(customer, conversation) => Asked::Erase(tenant, customer, conversation, again),
+                        Erasing::Alone(conversation) => Asked::EraseAlone(tenant, conversation, again),
+                    };
+                    self.ask_depot(leader, &request, ERASE_ANSWER).await
                 }
-                _ => Some(self.erase_for(tenant, customer, conversation, again).await),
+                _ => Some(self.erase_for(tenant, erasing, again).await),
             };
             match told {
                 Some(Told::Erased(conversations)) => return Ok(conversations),
@@ -227,14 +253,8 @@ impl Cluster {
     }
 
     /// The same at the leader's. Asked `again`, it counts what lies buried already.
-    pub(crate) async fn erase_for(
-        &self,
-        tenant: TenantId,
-        customer: CustomerId,
-        conversation: ConversationId,
-        again: bool,
-    ) -> Told {
-        self.bury(tenant, customer, conversation, again).await.unwrap_or(Told::No)
+    pub(crate) async fn erase_for(&self, tenant: TenantId, erasing: Erasing, again: bool) -> Told {
+        self.bury(tenant, erasing, again).await.unwrap_or(Told::No)
     }
 
     /// Destroys the keys of up to [`AT_ONCE`] conversations on every node, except those in use, and removes their files. Returns how
@@ -284,15 +304,16 @@ impl Cluster {
         self.atlas().is_moving(tenant) || self.is_exported(tenant)
     }
 
-    async fn bury(&self, tenant: TenantId, customer: CustomerId, conversation: ConversationId, again: bool) -> Option<Told> {
+    async fn bury(&self, tenant: TenantId, erasing: Erasing, again: bool) -> Option<Told> {
+        let (Erasing::Customer(_, conversation) | Erasing::Alone(conversation)) = erasing;
         self.inner.depot.keys()?;
         let _turn = self.inner.depot.settling.turn.lock().await;
         let term = self.reign().filter(|_| !self.has_copied_keys(tenant))?.0;
         let (named, nobody) = (Name { tenant, of: conversation.0 }, Name { tenant, of: 0 });
         let mut names = vec![nobody];
-        let mut owner = customer.0;
-        if !conversation.is_none() {
-            names.push(named);
+        names.extend((!conversation.is_none()).then_some(named));
+        let mut owner = if let Erasing::Customer(customer, _) = erasing { customer.0 } else { 0 };
+        if !conversation.is_none() && matches!(erasing, Erasing::Customer(..)) {
             let found = self.gather(Kind::Keys, term, vec![named]).await?;
             // An erased conversation must not lead to those that its customer has begun since.
             owner = found.get(&named).filter(|object| again || !object.version.is_grave).map_or(0, |object| object.owner);

@@ -8,7 +8,7 @@
 pub(crate) mod documents;
 pub(crate) mod files;
 mod key_sync;
-mod keys;
+pub(crate) mod keys;
 pub(crate) mod notes;
 mod tokens;
 pub(crate) mod transfer;
@@ -18,6 +18,7 @@ use crate::Cluster;
 use crate::messages::{packed, unpacked};
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use keys::Erasing;
 use keys::{SETTLING_MAX, Settling};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -108,6 +109,8 @@ pub(crate) enum Asked {
     List(Kind, TenantId, Option<u128>),
     /// The leader of a cell, which need not be this one, writes in a term for a tenant that changes shard.
     Put(Kind, CellId, u64, Vec<Object>),
+    /// As `Erase`, for one conversation and no other of its customer.
+    EraseAlone(TenantId, ConversationId, bool),
 }
 
 /// What it is answered.
@@ -476,7 +479,9 @@ impl Cluster {
                 let (keys, _gate) = (depot.keys().ok_or(Refused::Busy)?, gate());
                 if is_now(term) { Told::InUse(keys.retire(&names)) } else { Told::No }
             }
-            Asked::Erase(..) | Asked::Expire(..) | Asked::Lend(..) | Asked::Settle(..) => return Err(Refused::Unknown),
+            Asked::Erase(..) | Asked::EraseAlone(..) | Asked::Expire(..) | Asked::Lend(..) | Asked::Settle(..) => {
+                return Err(Refused::Unknown);
+            }
         })
     }
 }
@@ -540,7 +545,10 @@ impl Service for Keeper {
         Box::pin(async move {
             let told = match unpacked(&request.body)? {
                 Asked::Erase(tenant, customer, conversation, again) => {
-                    cluster.erase_for(tenant, customer, conversation, again).await
+                    cluster.erase_for(tenant, Erasing::Customer(customer, conversation), again).await
+                }
+                Asked::EraseAlone(tenant, conversation, again) => {
+                    cluster.erase_for(tenant, Erasing::Alone(conversation), again).await
                 }
                 Asked::Expire(tenant, conversations) => {
                     check(&Asked::Expire(tenant, conversations.clone()))?;

@@ -16,24 +16,40 @@ use tidegate_model::input::Admin;
 use tidegate_model::internal::campaign::CampaignId;
 use tidegate_model::internal::since;
 use tidegate_model::limits::{Limits, NAME_BYTES_MAX, REQUEST_SKILLS_MAX};
-use tidegate_model::output::{LimitKind, Outcome, Refusal};
+use tidegate_model::output::{LimitKind, Outcome, Output, Refusal};
 use tidegate_model::policy::{AccountProfile, AgentProfile};
 use tidegate_model::{AccountId, ContactId, Level, Millis, QueueName, SeatId, SkillName};
 
 #[derive(Debug)]
 pub(super) enum Change {
     Policy(Box<Plan>),
-    PeakPlan { plan: usize, lasts: Millis },
-    Agent { seat: SeatId, profile: AgentProfile },
-    Access { seat: SeatId, change: super::AccessChange },
-    Account { account: AccountId, profile: AccountProfile },
+    PeakPlan {
+        plan: usize,
+        lasts: Millis,
+    },
+    Agent {
+        seat: SeatId,
+        profile: AgentProfile,
+    },
+    Access {
+        seat: SeatId,
+        change: super::AccessChange,
+    },
+    Account {
+        account: AccountId,
+        profile: AccountProfile,
+    },
     RemoveAccount(AccountId),
     CloseAccount(AccountId),
     Campaign(CampaignId, super::campaign::Change),
     Limits(Limits),
     Version(u32),
     Names(Vec<String>),
-    Clock { offset_ms: i64 },
+    Clock {
+        offset_ms: i64,
+    },
+    /// It is for whoever reads the log or the outputs.
+    Report(Option<Output>),
 }
 
 fn plan_names(bytes: &[u8]) -> Result<Change, Refusal> {
@@ -62,6 +78,12 @@ impl Tenant {
             // A century either way keeps the calendar's arithmetic in range.
             Admin::Clock { offset_ms } if self.version >= since::CLOCK_OFFSET && offset_ms.unsigned_abs() < 1 << 42 => {
                 Ok(Change::Clock { offset_ms: *offset_ms })
+            }
+            &Admin::Customer { change, customer, conversation } if self.version >= since::CUSTOMER_EVENTS => {
+                Ok(Change::Report(Some(Output::Customer { change, customer, conversation })))
+            }
+            Admin::EraseAgent { seat, removals } if self.version >= since::CUSTOMER_EVENTS => {
+                if *removals < self.seat_access(*seat).removals { Ok(Change::Report(None)) } else { Err(Refusal::UnknownSeat) }
             }
             _ => Err(Refusal::Malformed),
         };
@@ -137,6 +159,10 @@ impl Tenant {
             Change::Policy(plan) => {
                 self.peak.replace(plan.policy.peak_plans.clone(), &plan, self.at);
                 self.activate(plan);
+            }
+            Change::Report(output) => {
+                output.into_iter().for_each(|output| self.emit(output));
+                return Outcome::Done { contact: ContactId::NONE, n: 0 };
             }
             Change::PeakPlan { plan, lasts } => self.peak.switch(plan, lasts, self.at),
             Change::Clock { offset_ms } => self.correct_clock(offset_ms),

@@ -175,6 +175,11 @@ impl Identities {
     }
 }
 
+/// The conversations in which a proof of this identity stands.
+pub fn holders_of(tenant: &Tenant, identity: IdentityId) -> Vec<ConversationId> {
+    tenant.beside.identities.holders(identity).collect()
+}
+
 /// What becomes of a proof.
 #[derive(Debug)]
 pub(super) struct Change {

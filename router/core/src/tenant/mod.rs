@@ -35,7 +35,7 @@ mod eviction;
 mod explain;
 mod follow_up;
 mod guests;
-mod identity;
+pub(crate) mod identity;
 mod inbound;
 mod lanes;
 mod liveness;

@@ -47,7 +47,9 @@ kinds! {
     /// Leads from the hash of an address or an id to a saved customer.
     CUSTOMER_HANDLE = 21, Tenant, Document, [Customer], Removed, UntilDeleted, AsBackedUp, Export::None;
     /// The hash of a blocked address or id.
-    CUSTOMER_BLOCK = 22, Tenant, Document, [Customer], KeptAsHash, UntilDeleted, AsBackedUp, Export::None;
+    CUSTOMER_BLOCK = 22, Tenant, Document, [Customer], KeptAsHash, UntilDeleted, Completed, Export::None;
+    /// Leads from the hash of an address or an id to the saved customers who have had it.
+    CUSTOMER_FORMER_HANDLE = 23, Tenant, Document, [Customer], Removed, UntilDeleted, AsBackedUp, Export::None;
     /// An inbox, an account, an AI agent or another resource that was made over the API.
     RESOURCE = 40, Tenant, Document, [], NoCustomerData, UntilDeleted, AsBackedUp, Export::Configuration;
     /// A part of a resource's file.
@@ -90,8 +92,12 @@ kinds! {
     PRACTICE_RESULT = 119, Tenant, Document, [User], NoCustomerData, Bounded, AsBackedUp, Export::None;
     /// The response to a write with an `Idempotency-Key`. Only the caller's key opens it.
     RESPONSE = 120, Tenant, Document, [], NoCustomerData, Expires, AsBackedUp, Export::None;
-    /// An erasure, or the removal of a user or an agent, so that it can be repeated after a restore. It has ids, and is encrypted.
+    /// An erasure, or the removal of a user, an agent, a token or a record, so that it can be repeated after a restore. It has ids, and is encrypted.
     REMOVAL = 121, Tenant, Document, [Customer, Conversation, User], KeptAsIds, UntilDeleted, Completed, Export::None;
     /// One that a restored node has yet to repeat.
     PENDING_REMOVAL = 122, Tenant, Document, [], NoCustomerData, Bounded, AsBackedUp, Export::None;
+    /// Who has made an API token. It goes after its token.
+    TOKEN_CREATOR = 123, Tenant, Document, [User], NoCustomerData, Bounded, AsBackedUp, Export::None;
+    /// The users who have drawn a desk token for a seat, and until when it is valid.
+    DESK_TOKEN_DRAWERS = 124, Tenant, Document, [User], NoCustomerData, Bounded, AsBackedUp, Export::None;
 }

@@ -117,3 +117,5 @@ pub const FORCED_CANCEL: u32 = 11;
 pub const BEHAVIOURS: u32 = 11;
 /// The nodes keep tenants' records in the record store. It changes no decision.
 pub const RECORD_STORE: u32 = 11;
+/// Changes of customers, and erasures of former agents, are logged. They change no decision.
+pub const CUSTOMER_EVENTS: u32 = 11;

@@ -22,6 +22,31 @@ pub struct Erased {
     pub left: Vec<ConversationId>,
 }
 
+/// Erases one conversation with its tickets, and no other of its customer id. Returns those that had a key.
+pub async fn erase_conversation(
+    node: &NodeHandle,
+    tenant: TenantId,
+    conversation: ConversationId,
+) -> Result<Vec<ConversationId>, EraseError> {
+    let home = node.beside(node.atlas().and_then(|atlas| atlas.home(tenant)));
+    let keys = home.keys().ok_or(EraseError::Unknown)?;
+    let tickets = home.erase_tickets_of(tenant, conversation, keys).await?;
+    let own = if let Some(cluster) = home.cluster() {
+        tidegate_cluster::internal::erase_alone(cluster, tenant, conversation).await
+    } else {
+        if let Some(forget) = home.inner.forget_files.get() {
+            forget(tenant, vec![conversation]).await.map_err(EraseError::Disk)?;
+        }
+        let keys = keys.clone();
+        let erased = home.inner.runtime.spawn_blocking(move || tidegate_store::internal::erase_alone(&keys, tenant, conversation));
+        erased.await.unwrap_or_else(|_| Err(going_down()))
+    };
+    match own {
+        Err(EraseError::Unknown) => Ok(tickets),
+        own => Ok([own?, tickets].concat()),
+    }
+}
+
 impl NodeHandle {
     /// The node's keys, if it seals what people say.
     #[must_use]
@@ -127,17 +152,28 @@ impl NodeHandle {
     async fn erase_one(&self, tenant: TenantId, whom: Whom, keys: &Keys) -> Result<Vec<ConversationId>, EraseError> {
         let mut erased = Vec::new();
         for conversation in self.threads_of(tenant, vec![whom], keys).await? {
-            for ticket in self.tickets_of(tenant, conversation).await? {
-                match self.destroy_keys(tenant, Whom::Conversation(ticket), keys).await {
-                    Ok(gone) => erased.extend(gone),
-                    // Nobody has written in it.
-                    Err(EraseError::Unknown) => {}
-                    Err(error) => return Err(error),
-                }
-            }
+            erased.extend(self.erase_tickets_of(tenant, conversation, keys).await?);
         }
         let own = self.destroy_keys(tenant, whom, keys).await?;
         Ok([own, erased].concat())
+    }
+
+    async fn erase_tickets_of(
+        &self,
+        tenant: TenantId,
+        conversation: ConversationId,
+        keys: &Keys,
+    ) -> Result<Vec<ConversationId>, EraseError> {
+        let mut erased = Vec::new();
+        for ticket in self.tickets_of(tenant, conversation).await? {
+            match self.destroy_keys(tenant, Whom::Conversation(ticket), keys).await {
+                Ok(gone) => erased.extend(gone),
+                // Nobody has written in it.
+                Err(EraseError::Unknown) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(erased)
     }
 
     /// The conversations of the tickets that were made in this one.

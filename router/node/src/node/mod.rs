@@ -18,7 +18,7 @@ mod catalogue;
 mod cells;
 mod conversation;
 mod delivery;
-mod erase;
+pub(crate) mod erase;
 mod events;
 pub(crate) mod growth;
 pub(crate) mod lifecycle;

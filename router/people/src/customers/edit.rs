@@ -2,9 +2,10 @@
 //!
 //! Each is one transaction, which is made again if another node has changed what it read. A node makes one of a tenant at a time.
 
-use super::index::{Block, Pointer, Stored};
+use super::index::{Block, FormerHolders, Handle, Pointer, Stored};
 use super::{Customer, Details, Directory, RANDOM_BITS, Record, RecordState};
 use crate::error::Error;
+use crate::removals::Removal;
 use crate::revision::Precondition;
 use tidegate_feature::internal::{RecordError, TRIES};
 use tidegate_model::internal::since;
@@ -16,6 +17,8 @@ use tidegate_store::keys::{EraseError, Whom};
 
 /// The records of one person, at most.
 const MERGED_MAX: usize = 16;
+/// The latest customers who are remembered to have had one identity.
+const FORMER_HOLDERS_MAX: usize = 32;
 
 impl Directory<'_> {
     /// Older nodes would not block anybody, and would expire the records' keys.
@@ -65,11 +68,19 @@ impl Directory<'_> {
     pub(super) async fn current(&self, customer: &Customer) -> Result<Customer, Error> {
         let Record { stored, state, details } = &customer.records[customer.named.0];
         let now = if *state == RecordState::Unsaved {
-            self.find(&details.identities[0]).await?.unwrap_or_else(|| customer.clone())
+            let now = self.find(&details.identities[0]).await?.unwrap_or_else(|| customer.clone());
+            if now.is_saved() { now } else { Customer { is_blocked: now.is_blocked, ..customer.clone() } }
         } else {
             self.open(self.index.record(stored.id)?.ok_or(Error::UnknownCustomer)?, customer.named.1).await?
         };
         Ok(Customer { as_written: customer.as_written, ..now })
+    }
+
+    /// The same, if they are as a request expects.
+    async fn expected(&self, customer: &Customer, expected: Precondition) -> Result<Customer, Error> {
+        let customer = self.current(customer).await?;
+        expected.check(Some(customer.revision()))?;
+        Ok(customer)
     }
 
     /// The time of an item that is logged now.
@@ -84,6 +95,7 @@ impl Directory<'_> {
     fn change(&self, id: u64, change: impl FnOnce(&mut Stored)) -> Result<(), Error> {
         let mut record = self.index.record(id)?.ok_or(Error::UnknownCustomer)?;
         change(&mut record);
+        record.changes = record.changes.wrapping_add(1);
         self.put(&id.to_string(), Some(record))
     }
 
@@ -117,8 +129,23 @@ impl Directory<'_> {
         added.into_iter().try_for_each(|hash| self.put(hash, Some(Pointer(id))))?;
         let stored = before.cloned().unwrap_or_default();
         let removed: Vec<_> = stored.hashes.iter().filter(|hash| !hashes.contains(hash)).cloned().collect();
-        self.put(&id.to_string(), Some(Stored { id, sealed, hashes, is_placeholder, ..stored }))?;
+        let ended = details.held.iter().filter(|held| held.until_ms.is_some());
+        let former_hashes: Vec<_> = ended.map(|held| self.index.hash(self.handle(&held.identity))).collect();
+        self.note_former(id, &stored.former_hashes, &former_hashes)?;
+        self.put(&id.to_string(), Some(Stored { id, sealed, hashes, is_placeholder, former_hashes, ..stored }))?;
         self.remove_pointers(id, &removed).map(|()| id)
+    }
+
+    /// Makes a record a former holder of the hashes in `now`, and no longer of the others in `before`.
+    fn note_former(&self, id: u64, before: &[String], now: &[String]) -> Result<(), Error> {
+        for hash in before.iter().chain(now).filter(|hash| before.contains(hash) != now.contains(hash)) {
+            let mut holders = self.index.former_holders(hash)?;
+            holders.retain(|holder| *holder != id);
+            holders.extend(now.contains(hash).then_some(id));
+            holders.drain(..holders.len().saturating_sub(FORMER_HOLDERS_MAX));
+            self.put(hash, (!holders.is_empty()).then_some(FormerHolders(holders)))?;
+        }
+        Ok(())
     }
 
     fn check_room<D: Document>(&self, more: usize) -> Result<(), Error> {
@@ -149,7 +176,9 @@ impl Directory<'_> {
     /// with the same `request` gives the same id.
     pub async fn create(&self, details: Details, request: Option<u128>) -> Result<String, Error> {
         let details = details.found();
-        self.changing(request, || self.save(None, details.clone(), false)).await.map(|id| format!("{id:016x}"))
+        let id = self.changing(request, || self.save(None, details.clone(), false)).await?;
+        self.announce(id, false).await;
+        Ok(format!("{id:016x}"))
     }
 
     /// Changes the record by which a customer was found, also if that is merged into another. The identities that it takes away were
@@ -162,8 +191,7 @@ impl Directory<'_> {
         edit: impl Fn(&mut Details),
     ) -> Result<Customer, Error> {
         let change = || async {
-            let customer = self.current(customer).await?;
-            expected.check(Some(customer.revision()))?;
+            let customer = self.expected(customer, expected).await?;
             let record = &customer.records[customer.named.0];
             let before = match record.state {
                 RecordState::Unreadable => return Err(Error::UnreadableCustomer),
@@ -175,13 +203,15 @@ impl Directory<'_> {
             details.follow(&before.identities, record.saved_at_ms().unwrap_or(0), self.log_time_ms(), corrects);
             self.save(Some(&record.stored).filter(|_| record.state != RecordState::Unsaved), details, false).await
         };
-        self.read(self.changing(None, change).await?).await
+        let id = self.changing(None, change).await?;
+        self.announce(id, customer.is_saved()).await;
+        self.read(id).await
     }
 
     /// Makes one customer part of another. Neither's details change, so [`Self::unmerge`] restores both.
-    pub async fn merge(&self, customer: &Customer, into: &Customer) -> Result<Customer, Error> {
+    pub async fn merge(&self, customer: &Customer, into: &Customer, expected: Precondition) -> Result<Customer, Error> {
         let change = || async {
-            let customer = self.current(customer).await?;
+            let customer = self.expected(customer, expected).await?;
             let into = self.current(into).await?;
             if self.id_of(&customer.records[0]) == self.id_of(&into.records[0]) {
                 return Ok(0);
@@ -196,18 +226,25 @@ impl Directory<'_> {
             self.change(parent, |record| record.merged = merged)?;
             self.change(child, |record| record.merged_into = Some(parent)).map(|()| parent)
         };
-        match self.changing(None, change).await? {
-            0 => self.current(into).await,
-            parent => self.read(parent).await,
+        let parent = self.changing(None, change).await?;
+        if parent == 0 {
+            return self.current(into).await;
         }
+        let merged = self.read(parent).await?;
+        self.announce(parent, into.is_saved()).await;
+        if let Some(child) = merged.records[0].stored.merged.last() {
+            self.announce(*child, customer.is_saved()).await;
+        }
+        Ok(merged)
     }
 
     /// Takes the record by which a customer was found out of its merge. Returns the customer that it is now.
-    pub async fn unmerge(&self, customer: &Customer) -> Result<Customer, Error> {
+    pub async fn unmerge(&self, customer: &Customer, expected: Precondition) -> Result<Customer, Error> {
         let customer = self.current(customer).await?;
         let record = customer.records[customer.named.0].clone();
         let child = record.stored.id;
         let separate = || async {
+            self.expected(&customer, expected).await?;
             let parent = self.index.record(child)?.map(|record| self.index.parent(&record)).transpose()?.flatten();
             let Some(parent) = parent else { return Ok(0) };
             self.change(child, |record| record.merged_into = None)?;
@@ -229,6 +266,8 @@ impl Directory<'_> {
             Ok(0)
         };
         self.changing(None, remove_placeholders).await?;
+        self.announce(parent, true).await;
+        self.announce(child, true).await;
         if self.index.record(child)?.is_some() {
             return self.read(child).await;
         }
@@ -237,10 +276,10 @@ impl Directory<'_> {
         Ok(Customer { records: vec![record], named: (0, None), as_written: None, is_blocked })
     }
 
-    /// Writes or removes the block of each of a customer's handles.
-    pub(super) fn put_blocks(&self, customer: &Customer, is_blocked: bool) -> Result<(), Error> {
+    /// Writes or removes the block of each of a customer's handles, and of `more`.
+    pub(super) fn put_blocks(&self, customer: &Customer, more: &[Handle], is_blocked: bool) -> Result<(), Error> {
         let mut hashes: Vec<_> = customer.records.iter().flat_map(|record| record.stored.hashes.clone()).collect();
-        hashes.extend(self.handles(customer).into_iter().map(|handle| self.index.hash(handle)));
+        hashes.extend(self.handles(customer).iter().chain(more).map(|handle| self.index.hash(*handle)));
         for hash in hashes {
             if self.index.has_block(&hash)? != is_blocked {
                 self.put(&hash, is_blocked.then_some(Block {}))?;
@@ -250,13 +289,15 @@ impl Directory<'_> {
     }
 
     /// Blocks or unblocks a customer. A blocked one is saved if there is room, so that the list shows them.
-    pub async fn set_blocked(&self, customer: &Customer, is_blocked: bool) -> Result<Customer, Error> {
+    pub async fn set_blocked(&self, customer: &Customer, is_blocked: bool, expected: Precondition) -> Result<Customer, Error> {
+        // Threads without a customer id.
+        let threads = self.reach(customer).await?.handles;
         let change = || async {
-            let customer = self.current(customer).await?;
+            let customer = self.expected(customer, expected).await?;
             if is_blocked && self.handles(&customer).is_empty() {
                 return Err(Error::NothingToBlock);
             }
-            self.put_blocks(&customer, is_blocked)?;
+            self.put_blocks(&customer, &threads, is_blocked)?;
             // Each record is written, so that the customer is among those that have changed.
             for record in customer.records.iter().filter(|_| customer.is_saved()) {
                 self.change(record.stored.id, |record| record.is_placeholder &= !is_blocked)?;
@@ -268,18 +309,28 @@ impl Directory<'_> {
         };
         match self.changing(None, change).await? {
             0 => Ok(Customer { is_blocked, ..customer.clone() }),
-            id => self.read(id).await,
+            id => {
+                self.announce(id, customer.is_saved()).await;
+                self.read(id).await
+            }
         }
     }
 
     /// Removes the record by which a customer was found, and returns its id. Conversations and blocks stay.
-    pub async fn remove(&self, customer: &Customer) -> Result<String, Error> {
-        let change = || async {
-            let customer = Some(self.current(customer).await?).filter(Customer::is_saved).ok_or(Error::UnknownCustomer)?;
-            let record = &customer.records[customer.named.0].stored;
-            self.destroy(record).await.map(|()| record.id)
+    pub async fn remove(&self, customer: &Customer, expected: Precondition) -> Result<String, Error> {
+        // A destroyed key cannot be taken back, so the condition is settled in a change of its own.
+        let claim = || async {
+            let customer =
+                Some(self.expected(customer, expected).await?).filter(Customer::is_saved).ok_or(Error::UnknownCustomer)?;
+            let id = customer.records[customer.named.0].stored.id;
+            self.change(id, |_| ()).map(|()| id)
         };
-        self.changing(None, change).await.map(|id| format!("{id:016x}"))
+        let id = self.changing(None, claim).await?;
+        self.destroy_all(|| Ok(vec![self.index.record(id)?])).await?;
+        let removal = Removal::Erasure { customers: Vec::new(), conversations: Vec::new(), records: vec![id], cancels: false };
+        self.people.note_removal(self.tenant, &removal).await;
+        self.announce(id, true).await;
+        Ok(format!("{id:016x}"))
     }
 
     /// The key goes first: while the record is there, this can be repeated.
@@ -289,6 +340,7 @@ impl Directory<'_> {
             Err(error) => return Err(Error::Erase(error)),
         }
         self.put::<Stored>(&record.id.to_string(), None)?;
+        self.note_former(record.id, &record.former_hashes, &[])?;
         self.remove_pointers(record.id, &record.hashes)
     }
 }

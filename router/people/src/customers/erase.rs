@@ -1,8 +1,7 @@
 //! Erases a customer on every channel: their open contacts, the keys of their conversations, and last their records, by which an
 //! erasure that was cut short is repeated.
 
-use super::identity::Handle;
-use super::index::Stored;
+use super::index::{Handle, Stored};
 use super::sources::Reach;
 use super::{Customer, Directory, RecordState};
 use crate::error::Error;
@@ -12,6 +11,7 @@ use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::port::Ingress;
 use tidegate_model::task::{Task, TaskAction};
 use tidegate_model::{CommandId, ConversationId, CustomerId, EventId, ReasonName};
+use tidegate_node::internal::erase_conversation;
 use tidegate_node::node::Erased;
 use tidegate_store::documents::DocumentError;
 use tidegate_store::keys::{EraseError, Whom};
@@ -33,6 +33,13 @@ impl ErasurePlan {
     pub fn uncertain(&self) -> &[ConversationId] {
         &self.0.uncertain
     }
+
+    /// Takes a conversation although it is uncertain, because a person has named it.
+    pub fn include(&mut self, conversation: ConversationId) {
+        if self.0.uncertain.contains(&conversation) {
+            self.0.conversations.push(conversation);
+        }
+    }
 }
 
 impl Directory<'_> {
@@ -50,12 +57,25 @@ impl Directory<'_> {
             return Err(Error::UnreadableCustomer);
         }
         if customer.is_blocked {
-            self.changing(None, || async { self.put_blocks(&customer, true).map(|()| 0) }).await?;
+            self.changing(None, || async { self.put_blocks(&customer, &[], true).map(|()| 0) }).await?;
         }
         let mut all = Erased { conversations: Vec::new(), left: Vec::new() };
-        let mut handles = self.handles(&customer);
-        handles.extend(plan.0.handles.iter().filter(|handle| !handles.contains(handle)).collect::<Vec<_>>());
-        for handle in handles {
+        let mut reach = plan.0.clone();
+        reach.complete(self.handles(&customer));
+        let mut linked = self.linked_to(reach.conversations.clone()).await?;
+        linked.retain(|id| !reach.conversations.contains(id));
+        if with_linked {
+            reach.conversations.extend(linked);
+        } else {
+            all.left = linked;
+        }
+        if ends_contacts && !reach.conversations.is_empty() {
+            self.cancel_contacts(reach.conversations.clone()).await?;
+        }
+        for conversation in reach.conversations {
+            all.conversations.extend(erase_conversation(self.node(), self.tenant, conversation).await.map_err(Error::Erase)?);
+        }
+        for handle in reach.handles {
             if ends_contacts {
                 self.cancel_contacts(self.conversations(handle).await?).await?;
             }
@@ -109,16 +129,14 @@ impl Directory<'_> {
             self.cancel_contacts(conversations.to_vec()).await?;
         }
         for conversation in conversations {
-            match self.node().erase(self.tenant, Whom::Conversation(*conversation), false).await {
-                Ok(_) | Err(EraseError::Unknown) => self.node().introduce(self.tenant, *conversation, ""),
-                Err(error) => return Err(Error::Erase(error)),
-            }
+            erase_conversation(self.node(), self.tenant, *conversation).await.map_err(Error::Erase)?;
+            self.node().introduce(self.tenant, *conversation, "");
         }
         self.destroy_all(|| records.iter().map(|id| self.index.record(*id)).collect()).await?;
         self.erase_records_of(conversations).await.map(drop)
     }
 
-    async fn destroy_all(&self, find: impl Fn() -> Result<Vec<Option<Stored>>, DocumentError>) -> Result<(), Error> {
+    pub(super) async fn destroy_all(&self, find: impl Fn() -> Result<Vec<Option<Stored>>, DocumentError>) -> Result<(), Error> {
         let destroy = || async {
             for record in find()?.into_iter().flatten() {
                 self.destroy(&record).await?;
@@ -128,7 +146,7 @@ impl Directory<'_> {
         self.changing(None, destroy).await.map(drop)
     }
 
-    /// What an erasure will reach. Make it first, because the erasure's own items would lie after a former identity's time.
+    /// What an erasure will reach.
     pub async fn plan_erasure(&self, customer: &Customer) -> Result<ErasurePlan, Error> {
         self.node().catch_up(self.tenant).await?;
         self.reach(customer).await.map(ErasurePlan)
@@ -141,7 +159,7 @@ impl Directory<'_> {
         plan: &ErasurePlan,
         ends_contacts: bool,
     ) -> Result<Vec<ConversationId>, Error> {
-        let mut all = Vec::new();
+        let mut all = plan.0.conversations.clone();
         for handle in &plan.0.handles {
             all.extend(self.conversations(*handle).await?);
         }

@@ -3,7 +3,6 @@
 //! Before a cluster has the record store, a change may be cut short between its documents. So a [`Pointer`] counts only if its record
 //! lists the hash, and a merge only if both records name each other. The deciding document is written last.
 
-use super::identity::Handle;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use tidegate_feature::internal::kinds;
@@ -13,6 +12,15 @@ use tidegate_store::documents::{Document, DocumentError, Documents};
 use tidegate_store::internal::records::Transaction;
 
 type Read<T> = Result<T, DocumentError>;
+
+/// What inputs, keys and the history know of an identity.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Handle {
+    /// Every conversation with this customer id.
+    Customer(CustomerId),
+    /// This conversation.
+    Conversation(ConversationId),
+}
 
 /// A saved customer, under its id.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -27,6 +35,10 @@ pub(super) struct Stored {
     pub(super) merged: Vec<u64>,
     /// It was saved only for a merge, and goes when that is undone.
     pub(super) is_placeholder: bool,
+    /// The hashes of the handles that it has had.
+    pub(super) former_hashes: Vec<String>,
+    /// Counts the changes that leave its details as they are, so that they too change its revision.
+    pub(super) changes: u32,
 }
 
 impl Document for Stored {
@@ -47,6 +59,16 @@ impl Document for Pointer {
     const KIND: u8 = kinds::CUSTOMER_HANDLE.number;
     const COUNT_MAX: usize = 100_000;
     const RECORDS_MAX: usize = 50_000_000;
+}
+
+/// The records that have had a handle, under the handle's hash.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct FormerHolders(pub(super) Vec<u64>);
+
+impl Document for FormerHolders {
+    const KIND: u8 = kinds::CUSTOMER_FORMER_HANDLE.number;
+    const COUNT_MAX: usize = Pointer::COUNT_MAX;
+    const RECORDS_MAX: usize = Pointer::RECORDS_MAX;
 }
 
 /// A blocked handle, under its hash. It outlives the customer's record.
@@ -111,6 +133,10 @@ impl<'a> Index<'a> {
             (None, Handle::Customer(id)) => self.record(id.0),
             (owner, _) => Ok(owner),
         }
+    }
+
+    pub(super) fn former_holders(&self, hash: &str) -> Read<Vec<u64>> {
+        Ok(self.transaction.get::<FormerHolders>(hash)?.unwrap_or_default().0)
     }
 
     pub(super) fn parent(&self, record: &Stored) -> Read<Option<Stored>> {

@@ -6,20 +6,21 @@
 
 mod edit;
 pub(crate) mod erase;
-pub(crate) mod identity;
+pub(crate) mod events;
 pub(crate) mod index;
 pub(crate) mod list;
-mod sources;
+pub(crate) mod sources;
+mod tenure;
 
 use crate::administration::Administration;
 use crate::error::Error;
 use crate::revision::Revision;
-use identity::{Handle, Identity};
-use index::{Index, Stored};
+use index::{Handle, Index, Stored};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use tidegate_identity::internal::Identity;
 use tidegate_model::port::PortError;
-use tidegate_model::{AccountId, ConversationId, CustomerId, TenantId};
+use tidegate_model::{ConversationId, CustomerId, TenantId};
 use tidegate_node::node::NodeHandle;
 use tidegate_store::internal::{Opened, customer_of, is_record_key, open_record, record_key};
 use tidegate_store::keys::{Keys, Whom};
@@ -40,7 +41,7 @@ pub struct Details {
     /// Each belongs to one record.
     pub identities: Vec<Identity>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    held: Vec<sources::Held>,
+    held: Vec<tenure::Held>,
 }
 
 /// Whether a record is stored and can be read.
@@ -114,9 +115,22 @@ impl Customer {
         self.records.iter().filter(|record| record.state != RecordState::Unsaved).map(|record| record.stored.id).collect()
     }
 
-    /// It changes with every edit and merge.
+    /// It changes with every edit, merge and block.
     pub fn revision(&self) -> Revision {
-        Revision::of(&self.records.iter().map(|record| (record.stored.id, &record.stored.sealed)).collect::<Vec<_>>())
+        let state = |record: &Record| (record.stored.id, record.stored.sealed.clone(), record.stored.changes);
+        Revision::of(&self.records.iter().map(state).collect::<Vec<_>>())
+    }
+
+    /// Gives an unsaved customer what their conversation says of them, for the record that a change will save. `identity` is the
+    /// one that their customer id was derived from.
+    #[must_use]
+    pub fn introduced(mut self, name: String, identity: Option<Identity>) -> Self {
+        let details = &mut self.records[0].details;
+        details.name = name;
+        if let (Some(identity), [own @ Identity::Derived(_)]) = (identity, &mut details.identities[..]) {
+            *own = identity;
+        }
+        self
     }
 
     /// The names and identities of all their records.
@@ -124,15 +138,6 @@ impl Customer {
         let details = self.records.iter().map(Record::details);
         details.flat_map(|details| details.identities.iter().map(Identity::text).chain([details.name.clone()]))
     }
-}
-
-/// Derives ids as the channels do.
-#[derive(Clone, Copy)]
-pub struct Derive {
-    /// A customer's, from the tenant's own id.
-    pub customer: fn(TenantId, &str) -> CustomerId,
-    /// Those of a provider's and of an added channel's thread with an address.
-    pub threads: fn(AccountId, &str) -> [ConversationId; 2],
 }
 
 /// One tenant's customers.
@@ -143,15 +148,15 @@ pub struct Directory<'a> {
     /// The cell that has the tenant's keys.
     home: &'a NodeHandle,
     keys: Keys,
-    derive: Derive,
 }
 
 impl Administration {
     /// A tenant's customer directory.
-    pub fn directory(&self, tenant: TenantId, derive: Derive) -> Result<Directory<'_>, Error> {
-        let (store, home) = (self.store()?, &self.cells.all()[self.cells.home_of(tenant)]);
+    pub fn directory(&self, tenant: TenantId) -> Result<Directory<'_>, Error> {
+        let store = self.store()?;
+        let home = &self.cells.all()[self.cells.home_of(tenant)];
         let keys = home.keys().ok_or(Error::NoKeys)?.clone();
-        Ok(Directory { people: self, index: Index::new(&store.documents, &store.key, tenant), tenant, home, keys, derive })
+        Ok(Directory { people: self, index: Index::new(&store.documents, &store.key, tenant), tenant, home, keys })
     }
 }
 
@@ -172,11 +177,8 @@ impl Directory<'_> {
 
     fn handle(&self, identity: &Identity) -> Handle {
         match identity {
-            Identity::Phone(_) | Identity::Email(_) | Identity::External(_) => {
-                Handle::Customer((self.derive.customer)(self.tenant, &identity.subject()))
-            }
-            Identity::Derived(id) => Handle::Customer(CustomerId(*id)),
             Identity::Conversation(id) => Handle::Conversation(ConversationId(*id)),
+            identity => Handle::Customer(identity.customer_id(self.tenant)),
         }
     }
 
@@ -234,6 +236,9 @@ impl Directory<'_> {
             let keyed = self.with_keys(move |keys, tenant| customer_of(keys, tenant, id)).await?;
             is_seen = keyed.is_some() || live.is_some();
             if let Some(customer) = keyed.into_iter().chain(live).find(|customer| !customer.is_none()) {
+                if let Some(holder) = self.former_holder_in(id, customer).await? {
+                    return Ok(Some(holder));
+                }
                 identity = Identity::Derived(customer.0);
             }
         }
@@ -269,7 +274,10 @@ impl Directory<'_> {
     /// The saved customer of a conversation whose customer id is known. Without one, it reads no key.
     pub async fn saved(&self, conversation: ConversationId, customer: CustomerId) -> Result<Option<Customer>, Error> {
         let record = match self.index.record_of(Handle::Conversation(conversation))? {
-            None if !customer.is_none() => self.index.record_of(Handle::Customer(customer))?,
+            None if !customer.is_none() => match self.former_holder_in(conversation, customer).await? {
+                None => self.index.record_of(Handle::Customer(customer))?,
+                holder => return Ok(holder),
+            },
             record => record,
         };
         let Some(record) = record else { return Ok(None) };
@@ -278,8 +286,10 @@ impl Directory<'_> {
 
     /// The customer whom a record belongs to.
     async fn open(&self, record: Stored, by: Option<Handle>) -> Result<Customer, Error> {
-        let (id, group) = (record.id, self.index.group(record)?);
-        let (place, is_blocked) = (group.iter().position(|record| record.id == id).unwrap_or(0), self.index.is_blocked(&group)?);
+        let id = record.id;
+        let group = self.index.group(record)?;
+        let place = group.iter().position(|record| record.id == id).unwrap_or(0);
+        let is_blocked = self.index.is_blocked(&group)?;
         let mut records = Vec::new();
         for stored in group {
             let decrypt = |sealed: String| self.with_keys(move |keys, _| Ok(open_record(keys, &sealed)));

@@ -3,70 +3,70 @@
 //! A provider names a thread after the sender's address, so the threads of a number or an e-mail address can be derived. That also
 //! finds those that were stored before their channel gave a customer id.
 
-use super::identity::{Handle, Identity};
-use super::{Customer, Details, Directory};
+use super::index::Handle;
+use super::tenure::{Period, Share, Tenure};
+use super::{Customer, Directory};
 use crate::error::Error;
-use serde::{Deserialize, Serialize};
-use std::ops::RangeInclusive;
+use tidegate_identity::internal::{Identity, channel_thread, customer_id, proof_id, provider_thread};
 use tidegate_model::annotation::Annotation;
+use tidegate_model::identity::Evidence;
 use tidegate_model::output::Item;
 use tidegate_model::port::{PortError, TranscriptItem};
 use tidegate_model::{ConversationId, CustomerId};
 use tidegate_store::internal::customer_of;
 
-/// The newest conversations of each identity whose verified links are followed, or whose times are read.
+/// The newest conversations of each identity whose verified links are followed.
 const FOLLOWED_MAX: usize = 32;
-/// The latest identities that a record remembers having had.
-const FORMER_MAX: usize = 32;
+/// The newest conversations of an identity that has changed hands whose times are read.
+const DIVIDED_MAX: usize = 256;
 const PAGE_ITEMS: usize = 256;
 
-/// When a record had an identity. Its serialised form is stored.
-#[derive(Clone, Serialize, Deserialize)]
-pub(super) struct Held {
-    identity: Identity,
-    since_ms: u64,
-    /// None while it has it.
-    until_ms: Option<u64>,
-}
-
 /// What an erasure reaches.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Reach {
     /// They are the customer's alone.
     pub(super) handles: Vec<Handle>,
     /// These may be somebody else's, wholly or in part.
     pub(super) uncertain: Vec<ConversationId>,
+    /// The handles that were theirs for a time.
+    pub(super) divided: Vec<Handle>,
+    /// Those of them by which campaigns and senders of e-mail count as this customer.
+    addresses: Vec<Handle>,
+    /// Of those handles' conversations, the ones that are wholly theirs, and when the uncertain ones were.
+    pub(super) conversations: Vec<ConversationId>,
+    periods: Vec<(ConversationId, Vec<Period>)>,
 }
 
-impl Details {
-    /// Those of a new record. Earlier contacts under its identities are the customer's, so they have always had them.
-    pub(super) fn found(self) -> Self {
-        let held =
-            self.identities.iter().map(|identity| Held { identity: identity.clone(), since_ms: 0, until_ms: None }).collect();
-        Self { held, ..self }
-    }
-
-    /// Notes the time of each identity that an edit has added or taken away. Those without one are as old as the record.
-    pub(super) fn follow(&mut self, before: &[Identity], saved_ms: u64, now_ms: u64, corrects: bool) {
-        for identity in before.iter().filter(|identity| !self.identities.contains(identity)) {
-            let was_held = |held: &mut Held| held.identity == *identity && held.until_ms.is_none();
-            let since_ms = self.held.extract_if(.., was_held).last().map_or(saved_ms, |held| held.since_ms);
-            self.held.extend((!corrects).then(|| Held { identity: identity.clone(), since_ms, until_ms: Some(now_ms) }));
+impl Reach {
+    /// Adds the handles that it does not account for.
+    pub(super) fn complete(&mut self, handles: Vec<Handle>) {
+        for handle in handles {
+            if !self.handles.contains(&handle) && !self.divided.contains(&handle) {
+                self.handles.push(handle);
+            }
         }
-        let added = self.identities.iter().filter(|identity| !before.contains(identity));
-        self.held.extend(added.map(|identity| Held { identity: identity.clone(), since_ms: now_ms, until_ms: None }));
-        let mut surplus = self.former().count().saturating_sub(FORMER_MAX);
-        self.held.retain(|held| {
-            let goes = surplus > 0 && held.until_ms.is_some();
-            surplus -= usize::from(goes);
-            !goes
-        });
+    }
+}
+
+/// Where a customer's contacts are.
+#[derive(Default)]
+pub struct Sources {
+    customers: Vec<CustomerId>,
+    conversations: Vec<ConversationId>,
+    periods: Vec<(ConversationId, Vec<Period>)>,
+}
+
+impl Sources {
+    /// The customer ids and the conversations to search.
+    pub fn ids(&self) -> (Vec<CustomerId>, Vec<ConversationId>) {
+        (self.customers.clone(), self.conversations.clone())
     }
 
-    /// The identities that it had and has no more, each with that time in milliseconds.
-    pub fn former(&self) -> impl Iterator<Item = (&Identity, RangeInclusive<u64>)> {
-        let former = self.held.iter().filter(|held| !self.identities.contains(&held.identity));
-        former.filter_map(|held| Some((&held.identity, held.since_ms..=held.until_ms?)))
+    /// Whether a contact that such a search has found is the customer's. An open one has no end.
+    pub fn includes(&self, conversation: ConversationId, began_ms: u64, ended_ms: Option<u64>) -> bool {
+        let overlaps = |period: &Period| began_ms <= *period.end() && ended_ms.is_none_or(|ended_ms| ended_ms >= *period.start());
+        let mut shared = self.periods.iter().filter(|(own, _)| *own == conversation).peekable();
+        shared.peek().is_none() || shared.any(|(_, periods)| periods.iter().any(overlaps))
     }
 }
 
@@ -78,7 +78,7 @@ fn verifier(item: &TranscriptItem) -> Option<String> {
 
 impl Directory<'_> {
     /// Reads a conversation to its end.
-    async fn each_item(&self, conversation: ConversationId, mut see: impl FnMut(&TranscriptItem)) -> Result<(), Error> {
+    pub(super) async fn each_item(&self, conversation: ConversationId, mut see: impl FnMut(&TranscriptItem)) -> Result<(), Error> {
         let mut after = 0;
         loop {
             let page = match self.node().any_transcript(self.tenant, conversation, after, PAGE_ITEMS).await {
@@ -94,8 +94,8 @@ impl Directory<'_> {
     /// The customer id for a platform's own id. A number or an address gets the one that it has on other channels, unless the
     /// customer is already known by this very spelling.
     pub async fn customer_id_of(&self, own_id: &str) -> Result<CustomerId, Error> {
-        let literal = (self.derive.customer)(self.tenant, own_id);
-        let parsed = Identity::parse(own_id).map(|identity| (self.derive.customer)(self.tenant, &identity.subject()));
+        let literal = customer_id(self.tenant, own_id);
+        let parsed = Identity::parse(own_id).map(|identity| identity.customer_id(self.tenant));
         let Some(parsed) = parsed.filter(|parsed| *parsed != literal) else { return Ok(literal) };
         let handle = Handle::Customer(literal);
         let is_known = self.index.record_of(handle)?.is_some()
@@ -107,7 +107,7 @@ impl Directory<'_> {
     /// An identity's own handle, and its threads that have another or none.
     pub(super) async fn reach_of(&self, identity: &Identity) -> Result<Reach, Error> {
         let own = self.handle(identity);
-        let mut reach = Reach { handles: vec![own], uncertain: Vec::new() };
+        let mut reach = Reach { handles: vec![own], ..Reach::default() };
         // A platform's own id may be a number or an address, and then names the same person.
         let other = match identity {
             Identity::Phone(number) => Some(Identity::External(number.clone())),
@@ -120,119 +120,128 @@ impl Directory<'_> {
         {
             reach.handles.push(other);
         }
-        // Each spelling, and whether it could also be a chat's number at another provider.
-        let spellings = match identity {
-            Identity::Phone(number) => {
-                vec![
-                    (number.clone(), false),
-                    (format!("whatsapp:{number}"), false),
-                    (number.trim_start_matches('+').to_owned(), true),
-                ]
+        // Each spelling, and the channel that must have vouched for it if it could be somebody else's id at another.
+        let spellings = match (identity, identity.at_channel()) {
+            (Identity::Phone(number), _) => {
+                let digits = number.trim_start_matches('+').to_owned();
+                vec![(number.clone(), None), (format!("whatsapp:{number}"), None), (digits, Some("whatsapp".to_owned()))]
             }
-            Identity::Email(address) => vec![(address.clone(), false)],
-            Identity::External(id) => Vec::from_iter(id.strip_prefix("wechat:").map(|open_id| (open_id.to_owned(), false))),
-            Identity::Derived(_) | Identity::Conversation(_) => Vec::new(),
+            (Identity::Email(address), _) => vec![(address.clone(), None)],
+            (_, Some(("union_id", union_id))) => {
+                let proof = proof_id(self.tenant, Evidence::UnionId, union_id);
+                let holders = self.node().query(self.tenant, move |machine| tidegate_core::internal::holders_of(machine, proof));
+                for holder in holders.await? {
+                    // A proof outlives the erasure of its conversation.
+                    let has_key = !self.conversations(Handle::Conversation(holder)).await?.is_empty();
+                    reach.handles.extend(has_key.then_some(Handle::Conversation(holder)));
+                }
+                Vec::new()
+            }
+            (_, Some(("wechat", open_id))) => vec![(open_id.to_owned(), None)],
+            (_, Some((channel, id))) => vec![(id.to_owned(), Some(channel.to_owned()))],
+            _ => Vec::new(),
         };
         if spellings.is_empty() {
             return Ok(reach);
         }
         let accounts = self.node().query(self.tenant, |machine| machine.accounts()).await?;
-        let derive = self.derive.threads;
+        let is_number = matches!(identity, Identity::Phone(_));
         let found = self.with_keys(move |keys, tenant| {
             let mut found = Vec::new();
-            for (account, (spelling, is_ambiguous)) in
+            for (account, (spelling, channel)) in
                 accounts.iter().flat_map(|one| spellings.iter().map(|spelling| (one.account, spelling)))
             {
-                for thread in derive(account, spelling) {
-                    // One with a customer id is found by that.
-                    found.extend((customer_of(keys, tenant, thread)? == Some(CustomerId::NONE)).then_some((thread, *is_ambiguous)));
+                for thread in [provider_thread(account, spelling), channel_thread(account, spelling)] {
+                    // A number's thread that has a customer id is found by that.
+                    let is_found = customer_of(keys, tenant, thread)?.is_some_and(|id| id.is_none() || !is_number);
+                    found.extend(is_found.then(|| (thread, channel.clone())));
                 }
             }
             Ok(found)
         });
-        for (thread, is_ambiguous) in found.await? {
+        for (thread, wanted) in found.await? {
             let mut channel = None;
-            if is_ambiguous {
+            if wanted.is_some() {
                 self.each_item(thread, |item| channel = verifier(item).or(channel.take())).await?;
             }
-            match channel.as_deref() {
-                None if is_ambiguous => reach.uncertain.push(thread),
-                None | Some("whatsapp") => reach.handles.push(Handle::Conversation(thread)),
+            match channel {
+                _ if channel == wanted => reach.handles.push(Handle::Conversation(thread)),
+                None => reach.uncertain.push(thread),
                 Some(_) => {}
             }
         }
         Ok(reach)
     }
 
-    /// What a customer's present identities reach.
-    async fn present_reach(&self, customer: &Customer) -> Result<Reach, Error> {
-        let mut reach = Reach { handles: self.handles(customer), uncertain: Vec::new() };
-        for identity in customer.records.iter().flat_map(|record| &record.details.identities) {
-            let more = self.reach_of(identity).await?;
-            reach.handles.extend(more.handles.into_iter().skip(1));
-            reach.uncertain.extend(more.uncertain);
-        }
-        Ok(reach)
-    }
-
-    /// Each handle of a former identity with its conversations, and for each whether it lies wholly in the record's time. Only the
-    /// newest are read.
-    async fn former(&self, customer: &Customer) -> Result<Vec<(Handle, Vec<(ConversationId, bool)>)>, Error> {
-        let present = self.handles(customer);
-        let mut former = Vec::new();
-        for (identity, time) in customer.records.iter().flat_map(|record| record.details.former()).collect::<Vec<_>>() {
-            if present.contains(&self.handle(identity)) {
+    /// What is a customer's under all the identities that they have or had.
+    pub(super) async fn reach(&self, customer: &Customer) -> Result<Reach, Error> {
+        let mut reach = Reach::default();
+        let present = customer.records.iter().flat_map(|record| &record.details.identities);
+        let former = customer.records.iter().flat_map(|record| record.details.former()).map(|(identity, _)| identity);
+        for identity in present.chain(former).collect::<Vec<_>>() {
+            let own = self.handle(identity);
+            if reach.divided.contains(&own) {
                 continue;
             }
-            for handle in self.reach_of(identity).await?.handles {
-                let mut conversations = Vec::new();
-                for (at, conversation) in self.conversations(handle).await?.into_iter().enumerate() {
-                    let mut is_within = at < 8 * FOLLOWED_MAX;
-                    if is_within {
-                        self.each_item(conversation, |item| is_within &= time.contains(&item.at.0)).await?;
-                    }
-                    conversations.push((conversation, is_within));
-                }
-                former.push((handle, conversations));
+            let found = self.reach_of(identity).await?;
+            reach.uncertain.extend(found.uncertain);
+            match self.tenure(customer, own).await? {
+                Some(tenure) => self.divide(customer, &found.handles, &tenure, &mut reach).await?,
+                None => reach.handles.extend(found.handles),
             }
         }
-        Ok(former)
-    }
-
-    /// What an erasure reaches. It takes all of a handle's conversations, so a former one counts only if all are the customer's.
-    pub(super) async fn reach(&self, customer: &Customer) -> Result<Reach, Error> {
-        let mut reach = self.present_reach(customer).await?;
-        for (handle, conversations) in self.former(customer).await? {
-            if conversations.iter().all(|(_, is_within)| *is_within) && self.index.record_of(handle)?.is_none() {
-                reach.handles.push(handle);
-            } else {
-                reach.uncertain.extend(conversations.into_iter().map(|(conversation, _)| conversation));
-            }
-        }
+        reach.complete(self.handles(customer));
         Ok(reach)
     }
 
-    /// The customer ids and conversations whose contacts are a customer's, with those that a verified identity links to them.
-    pub async fn sources(&self, customer: &Customer) -> Result<(Vec<CustomerId>, Vec<ConversationId>), Error> {
+    /// Adds the customer's share of an identity's handles, of which its own is the first. Only the newest conversations are read.
+    async fn divide(&self, customer: &Customer, handles: &[Handle], tenure: &Tenure, reach: &mut Reach) -> Result<(), Error> {
+        let mut is_all_theirs = self.index.record_of(handles[0])?.is_none();
+        for handle in handles {
+            for (at, conversation) in self.conversations(*handle).await?.into_iter().enumerate() {
+                let share = if at < DIVIDED_MAX { self.share_of(conversation, tenure).await? } else { Share::Uncertain };
+                is_all_theirs &= share == Share::Whole;
+                match share {
+                    Share::Whole => reach.conversations.push(conversation),
+                    Share::Uncertain => {
+                        reach.uncertain.push(conversation);
+                        reach.periods.push((conversation, tenure.periods.clone()));
+                    }
+                    Share::Nothing => {}
+                }
+            }
+        }
+        if is_all_theirs || self.handles(customer).contains(&handles[0]) {
+            reach.addresses.extend(handles);
+        }
+        reach.divided.extend(handles);
+        Ok(())
+    }
+
+    /// Whose contacts are a customer's, with those that a verified identity links to them.
+    pub async fn sources(&self, customer: &Customer) -> Result<Sources, Error> {
+        let Reach { handles, conversations: mut own, periods, .. } = self.reach(customer).await?;
         let mut customers = Vec::new();
-        let mut own = Vec::new();
-        for handle in self.present_reach(customer).await?.handles {
+        for handle in handles {
             match handle {
                 Handle::Customer(id) => customers.push(id),
                 Handle::Conversation(id) => own.push(id),
             }
             own.extend(self.conversations(handle).await?.into_iter().take(FOLLOWED_MAX));
         }
-        let former = self.former(customer).await?.into_iter().flat_map(|(_, conversations)| conversations);
-        own.extend(former.filter(|(_, is_within)| *is_within).map(|(conversation, _)| conversation));
-        let with_links = self.node().query(self.tenant, move |machine| {
-            let linked: Vec<_> = own.iter().flat_map(|id| machine.linked(*id)).map(|other| other.conversation).collect();
-            [own, linked].concat()
-        });
-        let mut conversations = with_links.await?;
+        let mut conversations = [self.linked_to(own.clone()).await?, own].concat();
+        conversations.extend(periods.iter().map(|(conversation, _)| *conversation));
         conversations.sort_unstable();
         conversations.dedup();
-        Ok((customers, conversations))
+        Ok(Sources { customers, conversations, periods })
+    }
+
+    /// The conversations that a verified identity links to these.
+    pub(super) async fn linked_to(&self, conversations: Vec<ConversationId>) -> Result<Vec<ConversationId>, Error> {
+        let linked = self.node().query(self.tenant, move |machine| {
+            conversations.iter().flat_map(|id| machine.linked(*id)).map(|other| other.conversation).collect()
+        });
+        Ok(linked.await?)
     }
 
     /// The same for one identity alone, without links.
@@ -250,8 +259,13 @@ impl Directory<'_> {
     /// A customer's ids on all channels. `with_linked` adds those of the conversations that a verified identity links to theirs.
     pub async fn customer_ids(&self, customer: &Customer, with_linked: bool) -> Result<Vec<CustomerId>, Error> {
         let of_customer = |handle| if let Handle::Customer(id) = handle { Some(id) } else { None };
-        let mut ids: Vec<_> = self.reach(customer).await?.handles.into_iter().filter_map(of_customer).collect();
-        let conversations = if with_linked { self.sources(customer).await?.1 } else { Vec::new() };
+        let reach = self.reach(customer).await?;
+        let mut ids: Vec<_> = reach.handles.iter().chain(&reach.addresses).copied().filter_map(of_customer).collect();
+        let mut conversations = if with_linked { self.sources(customer).await?.conversations } else { Vec::new() };
+        conversations.retain(|id| !reach.conversations.contains(id) && !reach.uncertain.contains(id));
+        let threads =
+            reach.handles.iter().filter_map(|handle| if let Handle::Conversation(id) = handle { Some(*id) } else { None });
+        conversations.extend(threads);
         let linked = self.with_keys(move |keys, tenant| {
             conversations.into_iter().map(|id| customer_of(keys, tenant, id)).collect::<Result<Vec<_>, _>>()
         });

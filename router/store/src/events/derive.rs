@@ -148,6 +148,7 @@ impl Deriver {
                 self.open.retain(|(of, _), _| *of != tenant);
                 return None;
             }
+            Output::Customer { change, customer, conversation } => Fact::Customer { change, customer, conversation },
             Output::Poisoned { contact, .. } => Fact::ContactPoisoned { contact },
             Output::Decision(record) if self.decisions => return Some((record.at, Fact::Decision(record))),
             _ => return None,

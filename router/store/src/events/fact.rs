@@ -7,11 +7,11 @@
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
-use tidegate_model::output::{About, Gravity, HandOver, HandOverReason, Presence, RequeueReason, Rescind, Wake};
+use tidegate_model::output::{About, CustomerChange, Gravity, HandOver, HandOverReason, Presence, RequeueReason, Rescind, Wake};
 use tidegate_model::record::{ContactRecord, DecisionRecord, Direction};
 use tidegate_model::{
-    AccountId, ClaimId, ClassName, ContactId, ConversationId, Millis, OfferId, QueueName, ReasonName, SeatId, Seq, TenantId,
-    Timestamp,
+    AccountId, ClaimId, ClassName, ContactId, ConversationId, CustomerId, Millis, OfferId, QueueName, ReasonName, SeatId, Seq,
+    TenantId, Timestamp,
 };
 
 /// The number of an event. Ordered as the log is.
@@ -419,9 +419,24 @@ pub enum Fact {
         /// Why.
         why: HandOverReason,
     },
+    /// Something has happened to a customer's record, or they were erased or have opted out.
+    #[non_exhaustive]
+    Customer {
+        /// What.
+        change: CustomerChange,
+        /// Their id or their record's; none if a conversation is named.
+        customer: CustomerId,
+        /// The conversation that it is about, if any.
+        conversation: ConversationId,
+    },
 }
 
-/// Every type of event, by name, in the order of [`Fact`].
+/// The types of [`Fact::Customer`], in the order of [`CustomerChange`]. A reader gets them only by asking for them, because a
+/// generated client fails on a type that it does not know.
+pub const CUSTOMER_EVENT_TYPES: &[&str] =
+    &["customer.created", "customer.updated", "customer.removed", "customer.erased", "customer.opted_out"];
+
+/// Every other type of event, by name, in the order of [`Fact`].
 pub const EVENT_TYPES: &[&str] = &[
     "conversation.opened",
     "conversation.closed",
@@ -457,10 +472,13 @@ pub const EVENT_TYPES: &[&str] = &[
 ];
 
 impl Fact {
-    /// Its type, one of [`EVENT_TYPES`].
+    /// Its type, one of [`EVENT_TYPES`] or [`CUSTOMER_EVENT_TYPES`].
     #[must_use]
     pub const fn name(&self) -> &'static str {
-        EVENT_TYPES[self.place()]
+        match self {
+            Self::Customer { change, .. } => CUSTOMER_EVENT_TYPES[*change as usize],
+            _ => EVENT_TYPES[self.place()],
+        }
     }
 
     pub(crate) const fn place(&self) -> usize {
@@ -496,6 +514,7 @@ impl Fact {
             Self::ContactScheduled { .. } => 28,
             Self::ContactRequeued { .. } => 29,
             Self::SeatRestored { .. } => 30,
+            Self::Customer { change, .. } => EVENT_TYPES.len() + *change as usize,
         }
     }
 
@@ -528,6 +547,7 @@ impl Fact {
             | Self::OfferDeclined { conversation, .. }
             | Self::Disposition { conversation, .. }
             | Self::WrapUp { conversation, .. }
+            | Self::Customer { conversation, .. }
             | Self::ClaimReleased { conversation, .. } => conversation,
             Self::ContactEnded(record) => record.conversation,
             Self::PresenceChanged { .. }

@@ -1,24 +1,24 @@
 //! Which events somebody wants: names of kinds, or the first word of them with a star.
 //!
-//! `contact.ended`, `message.*`, `*`. An empty list means every kind. Unknown names are refused, with the nearest known one:
+//! `contact.ended`, `message.*`, `*`. An empty list means `*`, which leaves out `customer.*`. Unknown names are refused, with the nearest known one:
 //! a subscription that would never hear anything is a mistake. It refuses to know tenants and conversations.
 
-use super::fact::{EVENT_TYPES, Fact};
+use super::fact::{CUSTOMER_EVENT_TYPES, EVENT_TYPES, Fact};
 
 /// Patterns of one filter.
 pub const PATTERNS_MAX: usize = 32;
 
 /// See the module head.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Filter(u32);
-const _: () = assert!(EVENT_TYPES.len() <= u32::BITS as usize, "a filter has one bit for each type");
+pub struct Filter(u64);
+const _: () = assert!(EVENT_TYPES.len() + CUSTOMER_EVENT_TYPES.len() <= u64::BITS as usize, "a filter has one bit for each type");
 
 /// Why a pattern is none.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum FilterError {
     /// Unknown.
-    #[error("unknown event type {pattern:?}; valid types: {}", EVENT_TYPES.join(", "))]
+    #[error("unknown event type {pattern:?}; valid types: {}", all_types().collect::<Vec<_>>().join(", "))]
     Unknown {
         /// The head of what was asked.
         pattern: String,
@@ -32,8 +32,8 @@ pub enum FilterError {
 }
 
 impl Filter {
-    /// Every kind.
-    pub const ALL: Self = Self(u32::MAX);
+    /// What `*` means: all of [`EVENT_TYPES`].
+    pub const ALL: Self = Self((1 << EVENT_TYPES.len()) - 1);
 
     /// Reads a list of patterns; an empty one is [`Self::ALL`].
     ///
@@ -50,13 +50,13 @@ impl Filter {
         let mut bits = 0;
         for pattern in patterns {
             let before = bits;
-            for (kind, name) in EVENT_TYPES.iter().enumerate() {
+            for (kind, name) in all_types().enumerate() {
                 let hit = match pattern.strip_suffix('*') {
-                    Some("") => true,
+                    Some("") => kind < EVENT_TYPES.len(),
                     Some(head) => head.ends_with('.') && name.starts_with(head),
-                    None => *name == pattern,
+                    None => name == pattern,
                 };
-                bits |= u32::from(hit) << kind;
+                bits |= u64::from(hit) << kind;
             }
             if bits == before && !is_known(pattern) {
                 return Err(FilterError::Unknown { pattern: pattern.chars().take(64).collect() });
@@ -73,15 +73,19 @@ impl Filter {
 
     /// The kinds it wants, by name.
     pub fn names(self) -> impl Iterator<Item = &'static str> {
-        EVENT_TYPES.iter().enumerate().filter(move |(kind, _)| self.0 >> kind & 1 == 1).map(|(_, name)| *name)
+        all_types().enumerate().filter(move |(kind, _)| self.0 >> kind & 1 == 1).map(|(_, name)| name)
     }
+}
+
+fn all_types() -> impl Iterator<Item = &'static str> {
+    EVENT_TYPES.iter().chain(CUSTOMER_EVENT_TYPES).copied()
 }
 
 fn is_known(pattern: &str) -> bool {
     match pattern.strip_suffix('*') {
         Some("") => true,
-        Some(head) => head.ends_with('.') && EVENT_TYPES.iter().any(|name| name.starts_with(head)),
-        None => EVENT_TYPES.contains(&pattern),
+        Some(head) => head.ends_with('.') && all_types().any(|name| name.starts_with(head)),
+        None => all_types().any(|name| name == pattern),
     }
 }
 
@@ -98,6 +102,7 @@ mod tests {
         assert_eq!(check(&["message.*", "message.from_agent"]).map(|n| n.len()), Ok(2), "twice is once");
         assert_eq!(check(&[]).map(|n| n.len()), Ok(EVENT_TYPES.len()));
         assert_eq!(check(&["*"]).map(|n| n.len()), Ok(EVENT_TYPES.len()));
+        assert_eq!(check(&["*", "customer.*"]).map(|n| n.len()), Ok(EVENT_TYPES.len() + 5));
         for wrong in ["", "message", "message.", "mess*", "Contact.ended", "contact.ended ", "nothing.*"] {
             assert!(matches!(check(&[wrong]), Err(FilterError::Unknown { .. })), "{wrong:?}");
         }

@@ -167,6 +167,7 @@ fn data(event: &Event, names: &Names, body: &Body) -> Value {
             json!({ "contact": id(contact.0), "seat": id(seat.0), "claim": id(claim.0), "why": why.slug() })
         }
         Fact::SeatRestored { seat, gap } => json!({ "seat": id(seat.0), "outage_ms": gap.0 }),
+        Fact::Customer { customer, .. } => json!({ "customer_id": (!customer.is_none()).then(|| format!("{:016x}", customer.0)) }),
         Fact::Ping => json!({}),
     };
     if let (Some(conversation), Some(data)) = (event.fact.conversation(), data.as_object_mut()) {

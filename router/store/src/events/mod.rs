@@ -27,7 +27,7 @@ mod writer;
 
 pub use crate::compat::KINDS;
 pub use derive::Deriver;
-pub use fact::{EVENT_TYPES, Event, EventNo, EventNoError, Fact};
+pub use fact::{CUSTOMER_EVENT_TYPES, EVENT_TYPES, Event, EventNo, EventNoError, Fact};
 pub use filter::{Filter, FilterError, PATTERNS_MAX};
 #[doc(hidden)]
 pub use json::shown;

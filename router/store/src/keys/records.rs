@@ -5,7 +5,7 @@
 
 use super::cache::By;
 use super::form::KeyId;
-use super::{Keys, UNREADABLE, Unsealed, sealed_name};
+use super::{EraseError, Keys, UNREADABLE, Unsealed, sealed_name};
 use tidegate_model::ids::{ConversationId, CustomerId, TenantId};
 use tidegate_model::port::PortError;
 
@@ -72,6 +72,13 @@ pub fn open_record(keys: &Keys, sealed: &str) -> Opened {
         Some(Unsealed::Erased) => Opened::Erased,
         Some(Unsealed::Broken | Unsealed::Elsewhere) | None => Opened::Unreadable,
     }
+}
+
+/// As [`Keys::erase`], for this conversation and no other of its customer. Blocking.
+pub fn erase_alone(keys: &Keys, tenant: TenantId, conversation: ConversationId) -> Result<Vec<ConversationId>, EraseError> {
+    let destroyed = keys.destroy(tenant, &[conversation, ConversationId::NONE], false).map_err(EraseError::Disk)?;
+    let _or_at_its_next_update = keys.table.update_index(1);
+    if destroyed.contains(&conversation) { Ok(vec![conversation]) } else { Err(EraseError::Unknown) }
 }
 
 /// The customer of a conversation that has a key; `NONE` for an anonymous one. Blocking.

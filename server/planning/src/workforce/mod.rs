@@ -15,10 +15,13 @@ use receipts::Receipts;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_feature::internal::{Job, RouteGroup, kinds};
+use tidegate_feature::internal::{Job, Leader, Request, Resend, RouteGroup, kinds};
 use tidegate_handler::internal::{Error, text};
 use tidegate_history::History;
-use tidegate_model::TenantId;
+use tidegate_http::Problem;
+use tidegate_model::port::BoxFuture;
+use tidegate_model::{SeatId, TenantId};
+use tidegate_router::internal::Removal;
 use tidegate_router::node::Cells;
 use tidegate_services::internal::{
     self as services, Deciding, Family, Feature, KeepsTenant, Reading, Replicas, Stores, TenantStore,
@@ -44,6 +47,7 @@ const SWEEP: Duration = Duration::from_secs(2);
 /// A node's part.
 pub struct Workforce {
     cells: Cells,
+    leader: Arc<Leader>,
     history: History,
     stores: Stores,
     deciding: Arc<Deciding>,
@@ -85,6 +89,7 @@ impl Workforce {
         let threads = std::thread::available_parallelism().map_or(1, usize::from);
         let workforce = Arc::new(Self {
             cells: cells.clone(),
+            leader: Arc::clone(&context.leader),
             history: context.history.clone(),
             stores: Stores::new(context),
             deciding: Deciding::new(context),
@@ -175,5 +180,15 @@ impl Feature for Workforce {
 
     fn jobs(self: Arc<Self>, _: &services::Context) -> Vec<Job> {
         vec![Job::new("workforce", self, Self::run)]
+    }
+
+    fn remove(self: Arc<Self>, tenant: TenantId, removal: &Removal) -> BoxFuture<Result<usize, Problem>> {
+        let person =
+            if let Removal::FormerAgent { seat, removals } = *removal { Some(person_id(SeatId(seat), removals)) } else { None };
+        Box::pin(async move {
+            let Some(person) = person else { return Ok(0) };
+            let reply = self.leader.call(Request::new(routes::ERASE, tenant, person.0.into_bytes()), Resend::OnFailure).await?;
+            serde_json::from_slice(&reply.body).map_err(|_| Problem::internal("the leader's answer cannot be read"))
+        })
     }
 }

@@ -79,6 +79,15 @@ impl Receipts {
     }
 }
 
+/// Deletes every receipt. A repeated write is then refused by its revision.
+pub(super) fn forget_responses(store: &dyn Store) -> Result<()> {
+    let mut changes = Vec::new();
+    for key in store.keys(KIND)? {
+        changes.extend(store.get(KIND, &key)?.map(|record| Change::delete_bytes(KIND, &key, record.revision)));
+    }
+    if changes.is_empty() { Ok(()) } else { store.commit(changes).map(drop) }
+}
+
 /// Stores a receipt in place of those that have expired or are too many.
 fn keep(store: &dyn Store, id: &str, now_ms: i64, bytes: &[u8]) -> Result<()> {
     let change = |key, expected, action| Change { kind: KIND, key, expected, action, count_max: KEPT_MAX };

@@ -1,6 +1,6 @@
 //! Declares the workforce operations as routes, and runs them.
 
-use super::receipts::Outcome;
+use super::receipts::{Outcome, forget_responses};
 use super::{PREFIX, Workforce};
 use std::sync::{Arc, LazyLock};
 use tidegate_feature::internal::{Access, Paging, Reply, Request, Route, RouteGroup, Topic};
@@ -12,6 +12,7 @@ use tidegate_services::internal::{describe_handler, problem, reply};
 use tidegate_workforce::internal::{self as library, Caller, Context, Error, Operation, PersonId};
 
 const TOPIC: Topic = Topic { name: "CALL WORKFORCE", is_compressed: false };
+pub(super) const ERASE: &str = "eraseWorkforcePerson";
 /// Of the one list whose handler pages.
 const PAGE_ROWS_MAX: u64 = 50;
 const PLANNERS: Access = Access::Roles(&[Role::Planner, Role::Admin]);
@@ -21,7 +22,7 @@ pub(super) fn all() -> RouteGroup<Workforce> {
     static PATHS: LazyLock<Vec<String>> =
         LazyLock::new(|| library::operations().iter().map(|operation| format!("{PREFIX}{}", operation.path)).collect());
     let routes = library::operations().iter().zip(PATHS.iter()).map(|(operation, path)| route(operation, path));
-    RouteGroup::new(routes).with_tag(
+    RouteGroup::new(routes.chain([Route::internal(ERASE, TOPIC, Workforce::erase_person)])).with_tag(
         "workforce",
         "Forecasts, schedules, agents' requests, adherence and the day's plan. Texts follow `Accept-Language`.",
     )
@@ -68,6 +69,23 @@ fn access(access: library::Access) -> Access {
 }
 
 impl Workforce {
+    /// The body is the person's id.
+    async fn erase_person(self: Arc<Self>, request: Request) -> Result<Reply, Problem> {
+        let erase = move || {
+            let store = &self.tenant(request.tenant).store;
+            let cx = self.context(request.tenant, store, Caller::default(), false);
+            let count = library::erase_person(&cx, &PersonId(String::from_utf8_lossy(&request.body).into_owned()))?;
+            if count > 0 {
+                // The results of jobs and the kept responses have whole schedules.
+                self.jobs.forget(request.tenant.0);
+                forget_responses(&**store)?;
+            }
+            Ok(count)
+        };
+        let count = tokio::task::spawn_blocking(erase).await.unwrap_or_else(|_| Err(Error::internal("see the node's log")));
+        Reply::json(&count.map_err(|error| problem(&error, library::Language::English))?)
+    }
+
     async fn serve(self: Arc<Self>, operation: &'static Operation, request: Request) -> Result<Reply, Problem> {
         let id = request.tenant;
         let tenant = self.tenant(id);

@@ -13,6 +13,8 @@ mod swaps;
 mod tests;
 mod workbook;
 
+pub(crate) use record::erasure;
+
 use crate::operation::{Access, Operation, delete, get, post};
 
 pub(crate) fn operations() -> Vec<Operation> {

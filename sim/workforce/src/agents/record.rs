@@ -260,6 +260,21 @@ impl Stored for Desk {
     const COUNT_MAX: usize = 4_000;
 }
 
+/// The changes that delete a person's own requests and record, and put `alias` for their name in their colleagues' requests.
+pub(crate) fn erasure(cx: &Context, person: &PersonId, alias: &str) -> Result<Vec<Change>> {
+    let mut changes = Vec::from_iter(cx.store.get::<Desk>(&person.0)?.map(|desk| Change::delete::<Desk>(&desk.key, desk.revision)));
+    for Versioned { key, revision, mut value } in requests_of(cx, person)? {
+        match &mut value.subject {
+            Subject::Swap(swap) if value.person.id != *person => {
+                alias.clone_into(&mut swap.colleague.name);
+                changes.push(Change::put(&key, revision, &value)?);
+            }
+            _ => changes.push(Change::delete::<AgentRequest>(&key, revision)),
+        }
+    }
+    Ok(changes)
+}
+
 pub(super) fn desk_of(cx: &Context, person: &PersonId) -> Result<Desk> {
     Ok(cx.store.get::<Desk>(&person.0)?.map(|desk| desk.value).unwrap_or_default())
 }

@@ -95,6 +95,17 @@ impl Stored for Log {
     const COUNT_MAX: usize = 1;
 }
 
+/// The change that forgets the adjustments that name a person, if there are any.
+pub(crate) fn erasure(cx: &Context, person: &PersonId) -> Result<Vec<Change>> {
+    let mut log = Log::load(cx)?;
+    let names = |entry: &mut Entry| {
+        entry.shifts.iter().any(|change| change.after.person == *person)
+            || entry.skills.iter().any(|change| change.person == *person)
+    };
+    let had_any = log.entries.extract_if(.., names).count() > 0;
+    had_any.then(|| Change::put(KEY, log.revision, &log)).into_iter().collect()
+}
+
 impl Log {
     pub(super) fn load(cx: &Context) -> Result<Self> {
         Ok(cx.store.get::<Self>(KEY)?.map(|stored| Self { revision: stored.revision, ..stored.value }).unwrap_or_default())

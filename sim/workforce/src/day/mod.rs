@@ -13,6 +13,8 @@ mod tests;
 mod today;
 mod view;
 
+pub(crate) use applied::erasure;
+
 use crate::centre::PersonId;
 use crate::context::Context;
 use crate::error::Result;

@@ -62,6 +62,10 @@ pub(super) fn drop_inputs(cx: &Context, key: &str) -> Result<Option<Change>> {
     Ok(cx.store.bytes(Inputs::KIND, key)?.map(|record| Change::delete::<Inputs>(key, record.revision)))
 }
 
+pub(super) fn drop_all_inputs(cx: &Context) -> Result<Vec<Change>> {
+    cx.store.keys::<Inputs>()?.iter().filter_map(|key| drop_inputs(cx, key).transpose()).collect()
+}
+
 /// The command that solved a week, while its files are kept.
 pub(super) fn solving(cx: &Context, schedule: &Schedule) -> Result<Option<Command>> {
     Ok(cx.store.keys::<Inputs>()?.contains(&schedule.inputs).then(|| command(&schedule.solved_with, schedule)))

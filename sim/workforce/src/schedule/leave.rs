@@ -2,6 +2,7 @@
 
 use super::settings::Settings;
 use super::types::Leave;
+use crate::centre::PersonId;
 use crate::context::Context;
 use crate::error::{Error, Result, text};
 use crate::time::{HOUR_MS, MINUTE_MS};
@@ -45,6 +46,13 @@ pub(crate) fn revoke_leave(cx: &Context, request: &str) -> Result<Change> {
     let (mut all, revision) = load(cx)?;
     all.retain(|leave| leave.request != request);
     Change::put(KEY, revision, &Approved(all))
+}
+
+/// The change that forgets a person's leave, if they had any.
+pub(super) fn erase_leave(cx: &Context, person: &PersonId) -> Result<Option<Change>> {
+    let (mut all, revision) = load(cx)?;
+    let had_any = all.extract_if(.., |leave| leave.person == *person).count() > 0;
+    had_any.then(|| Change::put(KEY, revision, &Approved(all))).transpose()
 }
 
 /// The leave that overlaps a range: approved requests, and the days that a planner has entered in people's terms.

@@ -6,6 +6,7 @@
 mod clock;
 mod coverage;
 mod edit;
+mod erasure;
 mod evaluate;
 mod files;
 mod leave;
@@ -26,6 +27,7 @@ mod view;
 mod work;
 
 pub(crate) use coverage::coverage;
+pub(crate) use erasure::erasure;
 pub(crate) use evaluate::{Evaluation, Service, evaluate};
 pub(crate) use leave::{grant_leave, leave_between, revoke_leave};
 pub(crate) use publish::amend;

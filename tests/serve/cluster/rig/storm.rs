@@ -1,4 +1,5 @@
 //! One fault after the other under changing weather, drawn from a seed; then everything heals and everybody must be served.
+//! Meanwhile customers are saved, and each batch must be on all nodes or on none.
 //!
 //! `TIDEGATE_SEED` repeats the faults, their victims and their spans. What they meet is the scheduler's: histories that repeat to the byte
 //! are the stack rig's (`router/rig`).
@@ -6,6 +7,7 @@
 use super::people::People;
 use super::relay::{Cut, Weather};
 use super::{Rig, is_nightly};
+use crate::serve::cluster::records::{Writer, assert_kept};
 use std::os::unix::fs::FileExt;
 use std::time::Duration;
 use tidegate_journal::rng::SplitMix64;
@@ -29,6 +31,7 @@ async fn nothing_is_lost_doubled_or_left_alone_in_a_storm() {
     rig.converged();
     let people = People::begin(&rig).await;
     people.all_are_served().await;
+    let writer = Writer::start(&rig.stand);
     for round in 0..if is_nightly() { 100 } else { 6 } {
         let weather = Weather {
             lost_percent: random.below(6),
@@ -72,6 +75,7 @@ async fn nothing_is_lost_doubled_or_left_alone_in_a_storm() {
     rig.heal();
     rig.converged();
     people.all_are_served().await;
+    block_in_place(|| assert_kept(&rig.stand, &writer.end()));
     people.end(&rig).await;
 }
 

@@ -15,6 +15,7 @@ use tidegate_history::Search;
 use tidegate_http::Problem;
 use tidegate_model::port::AgentGrant;
 use tidegate_model::{SeatId, TenantId};
+use tidegate_node::node::IfActive;
 use tidegate_people::internal::{Customer, EMAIL_BYTES_MAX, Error, Identity, actor};
 
 /// Contacts on a desk's page.
@@ -28,8 +29,9 @@ async fn page(
     mut wanted: Search,
 ) -> Result<Json<HistoryPage>, Problem> {
     wanted.ids = (after > 0).then_some(0..after);
-    wanted.among = Some(api.directory(tenant)?.sources(customer).await.map_err(to_problem)?);
-    search_page(api, tenant, wanted).await.map(Json)
+    let sources = api.directory(tenant)?.sources(customer).await.map_err(to_problem)?;
+    wanted.among = Some(sources.ids());
+    search_page(api, tenant, wanted, sources).await.map(Json)
 }
 
 pub(super) async fn of_customer(
@@ -39,7 +41,7 @@ pub(super) async fn of_customer(
     let ((tenant, query), mut wanted) = (asked.read_at(&tenant, &["items", "after", "max"])?, Search::default());
     (wanted.with_items, wanted.max) = (query.switch("items")?, query.integer("max", 1..=PAGE_MAX, 50)? as usize);
     let after = query.after()?;
-    let customer = find(&asked.api.directory(tenant)?, tenant, &customer).await?;
+    let customer = find(&asked.api, tenant, &customer).await?;
     page(&asked.api, tenant, &customer, after, wanted).await
 }
 
@@ -121,7 +123,7 @@ pub(super) async fn merge_served(
     if into.is_blocked() != customer.is_blocked() {
         return Err(Problem::of("contradictory", "one of the customers is blocked; only a team lead can merge them"));
     }
-    let merged = directory.merge(&customer, &into).await.map_err(to_problem)?;
+    let merged = directory.merge(&customer, &into, IfActive::Any.into()).await.map_err(to_problem)?;
     if merged.is_saved() {
         let ids = merged.records().iter().map(|record| directory.id_of(record)).collect::<Vec<_>>().join(" ");
         note(&api, tenant, seat, "customer.merge", ("records", ids)).await?;

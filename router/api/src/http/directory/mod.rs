@@ -26,7 +26,7 @@ use std::collections::BTreeMap;
 use tidegate_history::internal::PartQuery;
 use tidegate_http::Problem;
 use tidegate_model::TenantId;
-use tidegate_people::internal::{Country, Customer, Derive, Details, Directory, EMAIL_BYTES_MAX, Error, Identity};
+use tidegate_people::internal::{Country, Customer, Details, Directory, EMAIL_BYTES_MAX, Error, Identity};
 use tidegate_people::internal::{Listing, Record, RecordState};
 use utoipa::ToSchema;
 
@@ -45,7 +45,6 @@ const PAGE_MAX: u64 = 200;
 /// A page of all customers begins at a record's id above this, and at a contact's from here down.
 const FIRST_UNSAVED: u64 = 1 << 60;
 const SCOPES: [(&str, bool); 2] = [("saved", false), ("all", true)];
-const DERIVE: Derive = Derive { customer: idempotency::customer_of, threads: idempotency::threads_of };
 
 /// One person across channels.
 #[derive(Serialize, ToSchema)]
@@ -110,7 +109,7 @@ struct CustomerRef {
 
 impl Api {
     pub(super) fn directory(&self, tenant: TenantId) -> Result<Directory<'_>, Problem> {
-        self.people().directory(tenant, DERIVE).map_err(to_problem)
+        self.people().directory(tenant).map_err(to_problem)
     }
 }
 
@@ -152,7 +151,7 @@ fn view(directory: &Directory<'_>, customer: &Customer) -> CustomerView {
 
 /// A page of saved customers for an export, and where the next one begins. A node without keys has none.
 pub(super) async fn exported(api: &Api, tenant: TenantId, before: u64, max: usize) -> Result<(Vec<Value>, Option<u64>), Problem> {
-    let directory = match api.people().directory(tenant, DERIVE) {
+    let directory = match api.people().directory(tenant) {
         Err(Error::NoKeys) => return Ok((Vec::new(), None)),
         directory => directory.map_err(to_problem)?,
     };
@@ -177,13 +176,13 @@ fn answer(directory: &Directory<'_>, customer: Result<Customer, Error>) -> Resul
     Ok(response)
 }
 
-async fn find(directory: &Directory<'_>, tenant: TenantId, text: &str) -> Result<Customer, Problem> {
-    let mut found = matches(directory, tenant, text, None).await?;
+async fn find(api: &Api, tenant: TenantId, text: &str) -> Result<Customer, Problem> {
+    let mut found = matches(api, tenant, text, None).await?;
     if found.len() > 1 {
         let detail = "name the customer by another id, or look them up by `external_id`";
         return Err(Problem::of("ambiguous-customer", detail).at("customer"));
     }
-    found.pop().ok_or_else(|| to_problem(Error::UnknownCustomer))
+    senders::introduced(api, tenant, found.pop().ok_or_else(|| to_problem(Error::UnknownCustomer))?).await
 }
 
 fn attributes(value: Value) -> Result<BTreeMap<String, String>, Problem> {
@@ -327,7 +326,7 @@ async fn create(Path(tenant): Path<String>, sent: Sent) -> Result<Response, Prob
 async fn named((tenant, customer): (String, String), asked: &Asked) -> Result<(Directory<'_>, Customer), Problem> {
     let tenant = asked.read_at(&tenant, &[])?.0;
     let directory = asked.api.directory(tenant)?;
-    let customer = find(&directory, tenant, &customer).await?;
+    let customer = find(&asked.api, tenant, &customer).await?;
     Ok((directory, customer))
 }
 
@@ -346,14 +345,14 @@ async fn edit(Path((tenant, customer)): Path<(String, String)>, sent: Sent) -> R
     let edit = read_edit(fields)?;
     let condition = Condition::read(&ready.headers)?;
     let directory = ready.api.directory(tenant)?;
-    let customer = find(&directory, tenant, &customer).await?;
+    let customer = find(&ready.api, tenant, &customer).await?;
     answer(&directory, directory.edit(&customer, condition.0, corrects, edit).await)
 }
 
 async fn remove(Path(path): Path<(String, String)>, asked: Asked) -> Result<Response, Problem> {
     super::moves::check_not_moving(&asked.api, asked.read_at(&path.0, &[])?.0)?;
     let (directory, customer) = named(path, &asked).await?;
-    let id = directory.remove(&customer).await.map_err(to_problem)?;
+    let id = directory.remove(&customer, Condition::read(&asked.headers)?.0).await.map_err(to_problem)?;
     let mut response = Json(CustomerRef { id: id.clone() }).into_response();
     response.extensions_mut().insert(Audited(vec![("records", id)]));
     Ok(response)
@@ -364,24 +363,24 @@ async fn merge(Path((tenant, customer)): Path<(String, String)>, sent: Sent) -> 
     let into = Fields::read(&ready.body)
         .and_then(|fields| fields.text("into", 1..=CUSTOMER_BYTES_MAX).and_then(|into| fields.end().map(|()| into)))?;
     let directory = ready.api.directory(tenant)?;
-    let customer = find(&directory, tenant, &customer).await?;
-    let into = find(&directory, tenant, &into).await.map_err(|problem| problem.at("/into"))?;
-    answer(&directory, directory.merge(&customer, &into).await)
+    let customer = find(&ready.api, tenant, &customer).await?;
+    let into = find(&ready.api, tenant, &into).await.map_err(|problem| problem.at("/into"))?;
+    answer(&directory, directory.merge(&customer, &into, Condition::read(&ready.headers)?.0).await)
 }
 
 async fn unmerge(Path(path): Path<(String, String)>, asked: Asked) -> Result<Response, Problem> {
     // It may destroy the key of a record that only held the merge.
     super::moves::check_not_moving(&asked.api, asked.read_at(&path.0, &[])?.0)?;
     let (directory, customer) = named(path, &asked).await?;
-    answer(&directory, directory.unmerge(&customer).await)
+    answer(&directory, directory.unmerge(&customer, Condition::read(&asked.headers)?.0).await)
 }
 
 async fn block(Path(path): Path<(String, String)>, asked: Asked) -> Result<Response, Problem> {
     let (directory, customer) = named(path, &asked).await?;
-    answer(&directory, directory.set_blocked(&customer, true).await)
+    answer(&directory, directory.set_blocked(&customer, true, Condition::read(&asked.headers)?.0).await)
 }
 
 async fn unblock(Path(path): Path<(String, String)>, asked: Asked) -> Result<Response, Problem> {
     let (directory, customer) = named(path, &asked).await?;
-    answer(&directory, directory.set_blocked(&customer, false).await)
+    answer(&directory, directory.set_blocked(&customer, false, Condition::read(&asked.headers)?.0).await)
 }

@@ -2,7 +2,7 @@
 
 use super::{CustomerRecord, CustomerView, view};
 use crate::http::errors::to_problem;
-use crate::http::{Api, idempotency, summaries};
+use crate::http::{Api, summaries};
 use serde::Serialize;
 use tidegate_history::internal::{PartQuery, first_address};
 use tidegate_history::{Contact, Search};
@@ -41,7 +41,7 @@ impl Sender {
     /// Takes a text as their number, address or own id, if their customer id was derived from it.
     fn recognise(&mut self, tenant: TenantId, customer: CustomerId, text: &str) {
         let readings = [Identity::parse(text), Identity::parse(&format!("+{text}")), Some(Identity::own(text))];
-        match readings.into_iter().flatten().find(|own| idempotency::customer_of(tenant, &own.subject()) == customer) {
+        match readings.into_iter().flatten().find(|own| own.customer_id(tenant) == customer) {
             Some(Identity::Phone(number)) => self.phone = Some(number),
             Some(Identity::Email(address)) => self.email = Some(address),
             Some(own) => self.external_id = Some(own.text()),
@@ -112,6 +112,19 @@ impl Sender {
             list.extend(own.filter(|own| !list.contains(own)));
         }
     }
+}
+
+/// An unsaved customer with the name and the identity that their newest conversation gives, so that their first record has both.
+pub(super) async fn introduced(api: &Api, tenant: TenantId, customer: Customer) -> Result<Customer, Problem> {
+    if !customer.is_saved()
+        && let Some((conversation, id)) = api.directory(tenant)?.newest_conversation(&customer).await.map_err(to_problem)?
+        && let Ok(Sender { name, phone, email, external_id, .. }) = Sender::of(api, tenant, conversation, id).await
+    {
+        let mut known =
+            [phone.map(Identity::Phone), email.map(Identity::Email), external_id.map(Identity::External)].into_iter().flatten();
+        return Ok(customer.introduced(name.unwrap_or_default(), known.find(|identity| identity.customer_id(tenant) == id)));
+    }
+    Ok(customer)
 }
 
 /// A customer's view. That of an unsaved one has what their newest conversation says.

@@ -1,11 +1,11 @@
-//! The schemas of events, as streams and webhooks deliver them. The list of types is closed, and may not grow.
+//! The schemas of events, as streams and webhooks deliver them. The list of `Event` is closed, so later types have another.
 //!
 //! Values such as `why` and `exit` are plain strings, so that a generated client can read those that a later release adds.
 
 use super::naming::pascal;
 use crate::http::shape::{Record, any_text, array, one_of, or_null, switch, whole, words};
 use serde_json::{Value, json};
-use tidegate_store::events::EVENT_TYPES;
+use tidegate_store::events::CUSTOMER_EVENT_TYPES;
 use utoipa::openapi::{RefOr, Schema};
 
 /// The `data` of one type of event.
@@ -59,12 +59,15 @@ fn data(kind: &str) -> Option<Record> {
             .with("terms_q16", empty().texts("base queue wait idle cost affinity overdue").inline())
             .with("runner_up?", empty().texts("id score_q16").inline()),
         "webhook.ping" => empty(),
+        _ if CUSTOMER_EVENT_TYPES.contains(&kind) => {
+            empty().texts("customer_id?").optional("conversation", any_text()).optional("conversation_id", any_text())
+        }
         _ => return None,
     })
 }
 
-/// Any event, told apart by `type`.
-pub(super) fn schema() -> RefOr<Schema> {
+/// Any event of these types, told apart by `type`.
+pub(super) fn schema(types: &[&str]) -> RefOr<Schema> {
     let event = |kind: &&str| {
         let envelope = Record::default()
             .texts("specversion id source time datacontenttype sequence tenant")
@@ -73,7 +76,7 @@ pub(super) fn schema() -> RefOr<Schema> {
         let name = pascal(kind);
         Some(envelope.with("data", data(kind)?.named(&format!("{name}Data"))).named(&format!("{name}Event")))
     };
-    one_of(EVENT_TYPES.iter().filter_map(event).collect())
+    one_of(types.iter().filter_map(event).collect())
 }
 
 /// The document's `webhooks`: the request that a receiver gets.
@@ -85,14 +88,20 @@ pub(super) fn webhooks() -> Value {
     ];
     let header =
         |(name, text)| json!({ "name": name, "in": "header", "required": true, "description": text, "schema": any_text() });
-    let content = json!({ "application/cloudevents+json": { "schema": { "$ref": "#/components/schemas/Event" } } });
-    json!({ "event": { "post": {
-        "operationId": "receiveEvent", "tags": ["webhooks"], "summary": "Receive an event",
-        "parameters": headers.map(header), "requestBody": { "required": true, "content": content },
-        "responses": {
-            "2XX": { "description": "The event is delivered." },
-            "410": { "description": "The webhook is paused." },
-            "default": { "description": "The delivery is retried." },
-        },
-    } } })
+    let request = |schema: &str, summary: &str| {
+        let content = json!({ "application/cloudevents+json": { "schema": { "$ref": format!("#/components/schemas/{schema}") } } });
+        json!({ "post": {
+            "operationId": format!("receive{schema}"), "tags": ["webhooks"], "summary": summary,
+            "parameters": headers.map(header), "requestBody": { "required": true, "content": content },
+            "responses": {
+                "2XX": { "description": "The event is delivered." },
+                "410": { "description": "The webhook is paused." },
+                "default": { "description": "The delivery is retried." },
+            },
+        } })
+    };
+    json!({
+        "event": request("Event", "Receive an event"),
+        "customerEvent": request("CustomerEvent", "Receive an event about a customer, if `types` asks for those"),
+    })
 }

@@ -20,6 +20,7 @@ fn token_fields() -> Record {
         .texts("id name role seat?")
         .integers("tenant? created_ms expires_ms last_used_ms? revoked_ms? rotating_until_ms?")
         .optional("vocabulary", any_text())
+        .optional("created_by", any_text())
 }
 
 pub fn token() -> Content {

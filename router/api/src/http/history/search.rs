@@ -20,7 +20,7 @@ use tidegate_model::port::TranscriptItem;
 use tidegate_model::record::{Direction, Exit};
 use tidegate_model::{CustomerId, TenantId, Timestamp};
 use tidegate_node::node::TaskData;
-use tidegate_people::internal::Identity;
+use tidegate_people::internal::{Identity, Sources};
 use tidegate_store::auth::Permission;
 use utoipa::ToSchema;
 
@@ -270,12 +270,14 @@ async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<History
         return Err(Problem::parameter("no_queue", "give either queue or no_queue"));
     }
     wanted.tenure = context.tenure(&query, &zone)?;
+    let mut sources = Sources::default();
     if let Some(readings) = readings {
         // A node without keys has no directory.
         if let Ok(directory) = asked.api.directory(tenant)
-            && let Some(customer) = customers::saved_in_query(&directory, tenant, &query).await?
+            && let Some(customer) = customers::saved_in_query(&asked.api, tenant, &query).await?
         {
-            wanted.among = Some(directory.sources(&customer).await.map_err(to_problem)?);
+            sources = directory.sources(&customer).await.map_err(to_problem)?;
+            wanted.among = Some(sources.ids());
         } else {
             wanted.customer = Some(customer_among(&asked.api, tenant, readings).await?);
         }
@@ -283,9 +285,17 @@ async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<History
     let with_attributes = asked.api.shows_attributes(&asked.headers);
     let by_sender = by_sender(&asked.api, tenant, &wanted).await?;
     let max = wanted.max;
-    let found = page(&asked.api, tenant, wanted, context, with_attributes, extras).await?;
+    let found = page(&asked.api, tenant, (wanted, sources), context, with_attributes, extras).await?;
     let Some(by_sender) = by_sender else { return Ok(Json(found)) };
-    let more = page(&asked.api, tenant, by_sender, Context::read(&asked.api, tenant).await?, with_attributes, extras).await?;
+    let more = page(
+        &asked.api,
+        tenant,
+        (by_sender, Sources::default()),
+        Context::read(&asked.api, tenant).await?,
+        with_attributes,
+        extras,
+    )
+    .await?;
     Ok(Json(found.joined(more, max)))
 }
 
@@ -338,25 +348,30 @@ async fn one(Path((tenant, contact)): Path<(String, String)>, asked: Asked) -> R
     let (mut wanted, contact) = (Search::default(), checks::id::<u64>("contact", &contact)?);
     (wanted.ids, wanted.max) = (Some(contact..contact.saturating_add(1)), 1);
     wanted.with_items = asked.api.grant(&asked.headers, Permission::ReadTranscripts).is_ok();
-    let found = search_page(&asked.api, tenant, wanted).await?.contacts.pop();
+    let found = search_page(&asked.api, tenant, wanted, Sources::default()).await?.contacts.pop();
     found.map(Json).ok_or_else(|| Problem::not_found("not-in-history", "the history has no contact with this id"))
 }
 
 /// A page of a search that names no queue and no channel.
-pub(in crate::http) async fn search_page(api: &Api, tenant: TenantId, wanted: Search) -> Result<HistoryPage, Problem> {
+pub(in crate::http) async fn search_page(
+    api: &Api,
+    tenant: TenantId,
+    wanted: Search,
+    sources: Sources,
+) -> Result<HistoryPage, Problem> {
     let with_attributes = wanted.with_items;
-    page(api, tenant, wanted, Context::read(api, tenant).await?, with_attributes, Extras::Nothing).await
+    page(api, tenant, (wanted, sources), Context::read(api, tenant).await?, with_attributes, Extras::Nothing).await
 }
 
 /// As [`search_page`], with summaries and the senders of e-mails.
 pub(in crate::http) async fn desk_page(api: &Api, tenant: TenantId, wanted: Search) -> Result<HistoryPage, Problem> {
-    page(api, tenant, wanted, Context::read(api, tenant).await?, true, Extras::ForDesk).await
+    page(api, tenant, (wanted, Sources::default()), Context::read(api, tenant).await?, true, Extras::ForDesk).await
 }
 
 async fn page(
     api: &Api,
     tenant: TenantId,
-    mut wanted: Search,
+    (mut wanted, sources): (Search, Sources),
     context: Context,
     with_attributes: bool,
     extras: Extras,
@@ -367,7 +382,10 @@ async fn page(
     }
     let read = api.read_history(tenant, move |history| {
         let is_indexed = (wanted.text.is_none() && wanted.reference.is_none()) || history.index_all(tenant);
-        let (found, next) = history.search(tenant, &wanted)?;
+        let (mut found, next) = history.search(tenant, &wanted)?;
+        found.retain(|Found { contact, .. }| {
+            sources.includes(contact.conversation, contact.began_at.0, contact.ended_at.map(|at| at.0))
+        });
         let is_readable = |found: &Found| !found.items.iter().any(TranscriptItem::is_erased);
         let whose: Vec<_> =
             found.iter().map(|found| ((found.contact.conversation, found.contact.customer), is_readable(found))).collect();

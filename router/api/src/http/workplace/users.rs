@@ -59,6 +59,9 @@ struct UserRow {
     has_totp: bool,
     /// For `If-Match`. It changes with the roles, the tenant, the seat, `email` and `has_password`.
     etag: String,
+    /// Only when the user is removed: the ids of the API tokens that they have made, which stay valid until they are revoked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    api_tokens: Option<Vec<String>>,
 }
 
 /// The users whom the caller may manage, by login.
@@ -152,6 +155,7 @@ impl From<&User> for UserRow {
             invited_until_ms: user.invited_until_ms(),
             has_totp: user.has_totp(),
             etag: Etag(user.revision()).text(),
+            api_tokens: None,
         }
     }
 }
@@ -301,7 +305,7 @@ async fn remove(Path(named): Path<Named>, asked: Asked) -> Result<Json<UserRow>,
     let (login, condition) = (named.login()?, Condition::read(&asked.headers)?);
     let _lock = lock(&asked.api, &login, condition).await?;
     let user = asked.api.people().remove_user(&grant, within, &login, condition.0).await.map_err(to_problem)?;
-    Ok(Json(UserRow::from(&user)))
+    Ok(Json(UserRow { api_tokens: Some(asked.api.people().tokens_made_by(&user)), ..UserRow::from(&user) }))
 }
 
 async fn invite(Path(named): Path<Named>, sent: Sent) -> Result<(StatusCode, Json<Invitation>), Problem> {

@@ -29,7 +29,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use tidegate_http::Problem;
-use tidegate_model::TenantId;
+use tidegate_model::{SeatId, TenantId};
 use tidegate_people::internal::Revision;
 use tidegate_store::auth::Permission;
 use tidegate_store::documents::Documents;
@@ -279,6 +279,16 @@ async fn read_result(Path((tenant, id)): Path<(String, String)>, asked: Asked) -
 
 async fn forget(api: &Api, tenant: TenantId, id: &str) -> Result<(), Problem> {
     api.people().write_document(tenant, id, |_: Option<PracticeResult>| Ok(None)).await.map_err(to_problem)
+}
+
+/// Removes the practice results of one agent, and returns how many.
+pub(in crate::http) async fn erase_results(api: &Api, tenant: TenantId, seat: SeatId, removals: u32) -> Result<usize, Problem> {
+    let mut all = in_lane(api, tenant, move |_, documents| results::summaries(documents, tenant)).await?;
+    all.retain(|result| result.id == results::id(seat, removals, &result.exercise));
+    for result in &all {
+        forget(api, tenant, &result.id).await?;
+    }
+    Ok(all.len())
 }
 
 async fn remove_result(Path((tenant, id)): Path<(String, String)>, asked: Asked) -> Result<Json<PracticeSummary>, Problem> {

@@ -1,8 +1,9 @@
-//! What a customer is known by: a normalised [`Identity`], and the [`Handle`] that inputs carry in its place.
+//! [`Identity`]: one way in which a customer is known, in its one spelling, and the parser that gives it.
 
+use crate::ids::customer_id;
 use phonenumber::Mode;
 use serde::{Deserialize, Serialize};
-use tidegate_model::{ConversationId, CustomerId};
+use tidegate_model::{CustomerId, TenantId};
 
 /// The longest e-mail address, in bytes (RFC 5321).
 pub const EMAIL_BYTES_MAX: usize = 254;
@@ -25,15 +26,6 @@ pub enum Identity {
     Conversation(u128),
 }
 
-/// What inputs, keys and the history know of an identity.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Handle {
-    /// Every conversation with this customer id.
-    Customer(CustomerId),
-    /// This conversation.
-    Conversation(ConversationId),
-}
-
 /// The country in which national phone numbers are read.
 #[derive(Clone, Copy)]
 pub struct Country(phonenumber::country::Id);
@@ -45,7 +37,8 @@ impl Country {
     }
 }
 
-fn is_e164(text: &str) -> bool {
+/// Whether a text is `+` and the digits of a whole number.
+pub fn is_e164(text: &str) -> bool {
     let digits = text.strip_prefix('+').unwrap_or_default();
     (7..=15).contains(&digits.len()) && !digits.starts_with('0') && digits.bytes().all(|byte| byte.is_ascii_digit())
 }
@@ -114,6 +107,23 @@ impl Identity {
     /// What the channels derive its customer id from.
     pub fn subject(&self) -> String {
         if let Self::Phone(number) = self { format!("{PHONE_PREFIX}{number}") } else { self.text() }
+    }
+
+    /// The customer id that its inputs carry. A conversation has none.
+    pub fn customer_id(&self, tenant: TenantId) -> CustomerId {
+        match self {
+            Self::Phone(_) | Self::Email(_) | Self::External(_) => customer_id(tenant, &self.subject()),
+            Self::Derived(id) => CustomerId(*id),
+            Self::Conversation(_) => CustomerId::NONE,
+        }
+    }
+
+    /// The channel and its id for the customer, if this is an id such as `telegram:12345` or `union_id:oX3`.
+    pub fn at_channel(&self) -> Option<(&str, &str)> {
+        let Self::External(text) = self else { return None };
+        let is_name =
+            |name: &str| !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
+        text.split_once(':').filter(|(channel, id)| is_name(channel) && !id.is_empty())
     }
 
     /// As it is shown.

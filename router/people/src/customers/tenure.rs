@@ -1,0 +1,152 @@
+//! Who had an identity, and when. A number or an address may pass from one customer to another, and each keeps their own conversations.
+
+use super::index::Handle;
+use super::{Customer, Details, Directory};
+use crate::error::Error;
+use serde::{Deserialize, Serialize};
+use std::ops::RangeInclusive;
+use tidegate_identity::internal::Identity;
+use tidegate_model::output::Item;
+use tidegate_model::{ConversationId, CustomerId};
+
+/// The latest identities that a record remembers having had.
+const FORMER_MAX: usize = 32;
+
+/// In milliseconds since the Unix epoch.
+pub(super) type Period = RangeInclusive<u64>;
+
+/// When a record had an identity. Its serialised form is stored.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct Held {
+    pub(super) identity: Identity,
+    since_ms: u64,
+    /// None while it has it.
+    pub(super) until_ms: Option<u64>,
+}
+
+/// When a handle was one customer's, if that is not always.
+pub(super) struct Tenure {
+    pub(super) periods: Vec<Period>,
+    /// What was written before this time may be theirs too.
+    doubtful_before_ms: u64,
+}
+
+/// How much of a conversation is a customer's.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Share {
+    Whole,
+    /// A part, or it is not known.
+    Uncertain,
+    Nothing,
+}
+
+impl Details {
+    /// Those of a new record. Earlier contacts under its identities are the customer's, so they have always had them.
+    pub(super) fn found(self) -> Self {
+        let held =
+            self.identities.iter().map(|identity| Held { identity: identity.clone(), since_ms: 0, until_ms: None }).collect();
+        Self { held, ..self }
+    }
+
+    /// Notes the time of each identity that an edit has added or taken away. Those without one are as old as the record.
+    pub(super) fn follow(&mut self, before: &[Identity], saved_ms: u64, now_ms: u64, corrects: bool) {
+        for identity in before.iter().filter(|identity| !self.identities.contains(identity)) {
+            let was_held = |held: &mut Held| held.identity == *identity && held.until_ms.is_none();
+            let since_ms = self.held.extract_if(.., was_held).last().map_or(saved_ms, |held| held.since_ms);
+            self.held.extend((!corrects).then(|| Held { identity: identity.clone(), since_ms, until_ms: Some(now_ms) }));
+        }
+        let added = self.identities.iter().filter(|identity| !before.contains(identity));
+        self.held.extend(added.map(|identity| Held { identity: identity.clone(), since_ms: now_ms, until_ms: None }));
+        let mut surplus = self.former().count().saturating_sub(FORMER_MAX);
+        self.held.retain(|held| {
+            let goes = surplus > 0 && held.until_ms.is_some();
+            surplus -= usize::from(goes);
+            !goes
+        });
+    }
+
+    /// The identities that it had and has no more, each with that time in milliseconds.
+    pub fn former(&self) -> impl Iterator<Item = (&Identity, RangeInclusive<u64>)> {
+        let former = self.held.iter().filter(|held| !self.identities.contains(&held.identity));
+        former.filter_map(|held| Some((&held.identity, held.since_ms..=held.until_ms?)))
+    }
+}
+
+impl Directory<'_> {
+    /// The periods in which a customer had a handle, and that have ended.
+    fn ended_periods(&self, customer: &Customer, handle: Handle) -> Vec<Period> {
+        let held = customer.records.iter().flat_map(|record| &record.details.held);
+        held.filter(|held| self.handle(&held.identity) == handle).filter_map(|held| Some(held.since_ms..=held.until_ms?)).collect()
+    }
+
+    async fn former_holders(&self, handle: Handle) -> Result<Vec<Customer>, Error> {
+        let mut holders = Vec::new();
+        for id in self.index.former_holders(&self.index.hash(handle))? {
+            if let Some(record) = self.index.record(id)? {
+                holders.push(self.open(record, None).await?);
+            }
+        }
+        Ok(holders)
+    }
+
+    /// Whether somebody else has had one of a customer's identities.
+    pub fn has_predecessor(&self, customer: &Customer) -> Result<bool, Error> {
+        let own = customer.record_ids();
+        self.handles(customer).into_iter().try_fold(false, |found, handle| {
+            Ok(found || self.index.former_holders(&self.index.hash(handle))?.iter().any(|id| !own.contains(id)))
+        })
+    }
+
+    /// None if the customer has the handle, and nobody else has had it.
+    pub(super) async fn tenure(&self, customer: &Customer, handle: Handle) -> Result<Option<Tenure>, Error> {
+        let mut others = self.former_holders(handle).await?;
+        others.retain(|other| other.records[0].stored.id != customer.records[0].stored.id);
+        let ends: Vec<u64> =
+            others.iter().flat_map(|other| self.ended_periods(other, handle)).map(|period| *period.end()).collect();
+        let is_present = self.handles(customer).contains(&handle);
+        if is_present && ends.is_empty() {
+            return Ok(None);
+        }
+        let after_others = |period: Period| {
+            let start = ends.iter().filter(|end| *end < period.end()).map(|end| end + 1).fold(*period.start(), u64::max);
+            start..=*period.end()
+        };
+        let own = self.ended_periods(customer, handle).into_iter().chain(is_present.then_some(0..=u64::MAX));
+        let periods: Vec<Period> = own.map(after_others).collect();
+        // Whoever is named only by the identity may be its former holder, and a record may have been told of it late.
+        let is_doubtful = !customer.is_saved() || ends.is_empty();
+        let first_ms = periods.iter().map(|period| *period.start()).min().unwrap_or(0);
+        Ok(Some(Tenure { periods, doubtful_before_ms: if is_doubtful { first_ms } else { 0 } }))
+    }
+
+    /// It goes by when the customer wrote or called, because an answer or the end may come after a number has changed hands.
+    pub(super) async fn share_of(&self, conversation: ConversationId, tenure: &Tenure) -> Result<Share, Error> {
+        let mut times = Vec::new();
+        let note = |item: &tidegate_model::port::TranscriptItem| {
+            let is_theirs =
+                matches!(item.item, Item::Began { .. } | Item::FromCustomer | Item::FileFromCustomer | Item::Mail { .. });
+            times.extend((is_theirs || item.n == 1).then_some(item.at.0));
+        };
+        self.each_item(conversation, note).await?;
+        let own = times.iter().filter(|at_ms| tenure.periods.iter().any(|period| period.contains(at_ms))).count();
+        Ok(match own {
+            _ if times.is_empty() => Share::Uncertain,
+            _ if own == times.len() => Share::Whole,
+            0 if times.iter().all(|at_ms| *at_ms >= tenure.doubtful_before_ms) => Share::Nothing,
+            _ => Share::Uncertain,
+        })
+    }
+
+    /// The customer who had this customer id for all of a conversation, and has it no more.
+    pub(super) async fn former_holder_in(&self, conversation: ConversationId, id: CustomerId) -> Result<Option<Customer>, Error> {
+        let handle = Handle::Customer(id);
+        for holder in self.former_holders(handle).await? {
+            if let Some(tenure) = self.tenure(&holder, handle).await?
+                && self.share_of(conversation, &tenure).await? == Share::Whole
+            {
+                return Ok(Some(holder));
+            }
+        }
+        Ok(None)
+    }
+}
