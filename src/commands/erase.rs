@@ -193,7 +193,9 @@ fn on_running(args: &Erase, at: &str) -> Result<Erasure, Failure> {
     };
     let tenant = if args.tenant.is_some() { tenant_of(args, &[])? } else { tenant_of(args, &known()?)? };
     let mut body = json!({ "linked": args.linked });
-    let is_address = |name: &str| Identity::parse(name).is_some() || Identity::own(name).at_channel().is_some() || !name.contains(char::is_alphabetic);
+    let is_address = |name: &str| {
+        Identity::parse(name).is_some() || Identity::own(name).at_channel().is_some() || !name.contains(char::is_alphabetic)
+    };
     let whom = match &args.customer {
         Erased::Customer(customer) => format!("customers/{:016x}", customer.0),
         Erased::Conversation(conversation) => format!("conversations/{:032x}", conversation.0),

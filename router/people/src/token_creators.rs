@@ -66,9 +66,10 @@ fn home(token: &TokenView) -> TenantId {
 }
 
 impl Administration {
-    /// Notes who has made a token, and forgets the creator of one that is gone. The token is valid even if this fails.
+    /// Notes who has made a token, and at times forgets the creators of those that are gone. The token is valid even if this fails.
     pub async fn note_creator(&self, token: &TokenView, grant: &AdminGrant) {
-        let (Ok(documents), Ok(issuer)) = (self.documents(), self.issuer()) else { return };
+        let Ok(documents) = self.documents() else { return };
+        let Ok(issuer) = self.issuer() else { return };
         let tenant = home(token);
         let creator = Creator { token: token.id.clone(), caller: Caller::of(grant) };
         if let Err(error) = self.write_document(tenant, &token.id, |_| Ok(Some(creator))).await {
@@ -92,7 +93,8 @@ impl Administration {
 
     /// The ids of the valid API tokens that a user has made.
     pub fn tokens_made_by(&self, user: &User) -> Vec<String> {
-        let (Ok(documents), Ok(issuer)) = (self.documents(), self.issuer()) else { return Vec::new() };
+        let Ok(documents) = self.documents() else { return Vec::new() };
+        let Ok(issuer) = self.issuer() else { return Vec::new() };
         let valid =
             issuer.tokens.list().into_iter().filter(|token| token.revoked_ms.is_none() && documents.now_ms() < token.expires_ms);
         valid.filter(|token| self.creator(token).is_some_and(|caller| caller.is(user))).map(|token| token.id).collect()

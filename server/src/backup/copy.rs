@@ -201,10 +201,11 @@ impl Copier<'_> {
     }
 
     fn database_as(&mut self, source: &str, path: &str, copy: fn(&Path, &Path) -> anyhow::Result<()>) -> anyhow::Result<()> {
-        let (from, to) = (self.from.join(source), self.to.join(path));
+        let from = self.from.join(source);
         if !from.exists() {
             return Ok(());
         }
+        let to = self.to.join(path);
         drop(create(&to)?);
         copy(&from, &to).with_context(|| format!("{} cannot be copied", from.display()))?;
         let digest = File::open(&to).and_then(|mut file| pour(&mut file, &mut io::sink(), self.bar));
