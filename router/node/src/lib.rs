@@ -29,7 +29,7 @@ pub mod internal {
     pub use crate::node::archive::{ReadRights, Reader};
     pub use crate::node::blocking::block_with;
     pub use crate::node::builder::NodeBuilder;
-    pub use crate::node::erase::erase_conversation;
+    pub use crate::node::erase::{erase_conversation, tickets_in};
     pub use crate::node::lifecycle::{recheck_connections, refuse_inactive_with};
     pub use crate::node::removal::{delete_state, remove_stored};
     pub use crate::node::seat_views::watch_with_lists;

@@ -202,9 +202,9 @@ async fn each_holder_of_a_reassigned_number_has_and_loses_only_their_own_convers
 
         let erased = admin.ok("POST", &format!("customers/{first}/erase"), &json!({}));
         assert_eq!(erased["remaining"], json!({}), "{erased}");
-        let found =
-            ["history?q=alphasms", "history?q=alphawa", "history?reference=betatask"].map(|path| accounts(admin, path).len());
-        assert_eq!(found, if first == "old" { [0, 0, 1] } else { [1, 1, 0] }, "{first}");
+        let found = ["history?q=alphasms", "history?q=alphawa"].map(|path| accounts(admin, path).len());
+        let has_task = admin.ok("GET", "contacts", &Value::Null).to_string().contains("betatask");
+        assert_eq!((found, has_task), if first == "old" { ([0, 0], true) } else { ([1, 1], false) }, "{first}");
     }
 }
 

@@ -30,6 +30,7 @@ fn a_former_agent_is_erased_and_their_successor_stays() {
         format!("~/workforce/schedules/{first}"),
         format!("{agent}/tenures"),
         "users".to_owned(),
+        "~/workforce/requests?state=closed".to_owned(),
     ];
     let everything = || paths.iter().map(|path| get(&stand.node, ADMIN, path).to_string()).collect::<String>();
     let traces = [name.as_str(), "hospital", "leaver"];

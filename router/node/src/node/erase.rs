@@ -47,6 +47,15 @@ pub async fn erase_conversation(
     }
 }
 
+/// The conversations of the tickets that were made in one. A ticket has a key only once somebody has written in it.
+pub async fn tickets_in(
+    node: &NodeHandle,
+    tenant: TenantId,
+    conversation: ConversationId,
+) -> Result<Vec<ConversationId>, EraseError> {
+    node.beside(node.atlas().and_then(|atlas| atlas.home(tenant))).tickets_of(tenant, conversation).await
+}
+
 impl NodeHandle {
     /// The node's keys, if it seals what people say.
     #[must_use]

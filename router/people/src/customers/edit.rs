@@ -95,7 +95,6 @@ impl Directory<'_> {
     fn change(&self, id: u64, change: impl FnOnce(&mut Stored)) -> Result<(), Error> {
         let mut record = self.index.record(id)?.ok_or(Error::UnknownCustomer)?;
         change(&mut record);
-        record.changes = record.changes.wrapping_add(1);
         self.put(&id.to_string(), Some(record))
     }
 

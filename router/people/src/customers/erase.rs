@@ -11,7 +11,7 @@ use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::port::Ingress;
 use tidegate_model::task::{Task, TaskAction};
 use tidegate_model::{CommandId, ConversationId, CustomerId, EventId, ReasonName};
-use tidegate_node::internal::erase_conversation;
+use tidegate_node::internal::{erase_conversation, tickets_in};
 use tidegate_node::node::Erased;
 use tidegate_store::documents::DocumentError;
 use tidegate_store::keys::{EraseError, Whom};
@@ -93,8 +93,8 @@ impl Directory<'_> {
             }
         }
         if ends_contacts {
-            // Those of linked conversations, and any that began meanwhile.
-            self.cancel_contacts(all.conversations.clone()).await?;
+            // Those of linked conversations and tickets, and any that began meanwhile.
+            self.cancel_with_tickets(&all.conversations).await?;
         }
         if customer.is_saved() {
             self.destroy_all(|| customer.records.iter().rev().map(|record| self.index.record(record.stored.id)).collect()).await?;
@@ -126,7 +126,7 @@ impl Directory<'_> {
         ends_contacts: bool,
     ) -> Result<(), Error> {
         if ends_contacts {
-            self.cancel_contacts(conversations.to_vec()).await?;
+            self.cancel_with_tickets(conversations).await?;
         }
         for conversation in conversations {
             erase_conversation(self.node(), self.tenant, *conversation).await.map_err(Error::Erase)?;
@@ -184,6 +184,14 @@ impl Directory<'_> {
             conversations
         });
         Ok(found.await?)
+    }
+
+    async fn cancel_with_tickets(&self, conversations: &[ConversationId]) -> Result<(), Error> {
+        let mut all = conversations.to_vec();
+        for conversation in conversations {
+            all.extend(tickets_in(self.node(), self.tenant, *conversation).await.map_err(Error::Erase)?);
+        }
+        self.cancel_contacts(all).await
     }
 
     async fn cancel_contacts(&self, conversations: Vec<ConversationId>) -> Result<(), Error> {

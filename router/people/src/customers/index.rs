@@ -37,8 +37,6 @@ pub(super) struct Stored {
     pub(super) is_placeholder: bool,
     /// The hashes of the handles that it has had.
     pub(super) former_hashes: Vec<String>,
-    /// Counts the changes that leave its details as they are, so that they too change its revision.
-    pub(super) changes: u32,
 }
 
 impl Document for Stored {

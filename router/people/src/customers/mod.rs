@@ -117,8 +117,8 @@ impl Customer {
 
     /// It changes with every edit, merge and block.
     pub fn revision(&self) -> Revision {
-        let state = |record: &Record| (record.stored.id, record.stored.sealed.clone(), record.stored.changes);
-        Revision::of(&self.records.iter().map(state).collect::<Vec<_>>())
+        let state = |record: &Record| (record.stored.id, record.stored.sealed.clone(), record.stored.merged_into);
+        Revision::of(&(self.records.iter().map(state).collect::<Vec<_>>(), self.is_blocked))
     }
 
     /// Gives an unsaved customer what their conversation says of them, for the record that a change will save. `identity` is the
