@@ -301,6 +301,10 @@ impl Scene {
         self.stand.kill(self.home);
         std::fs::remove_dir_all(&data).expect("removed");
         tidegate(["restore", &backup, &data, "--keys", &keys]).ends(0, &[]);
+        if self.database.is_some() {
+            let file = self.stand.path(&format!("{}.toml", self.home)).display().to_string();
+            tidegate(["history", "rewind", "-c", &file]).ends(0, &[]);
+        }
         self.stand.start_missing();
     }
 
@@ -313,7 +317,7 @@ impl Scene {
     }
 }
 
-/// The first half is erased before a restore and a move, and the second after both.
+/// The first half is erased before a restore and a move, and the second after both. Only PostgreSQL lets a tenant move.
 async fn erase_everybody(database: Option<Postgres>, people: &[Person]) {
     let mut scene = Scene::start(database).await;
     let everybody = [people, &[BYSTANDER]].concat();
@@ -333,10 +337,12 @@ async fn erase_everybody(database: Option<Postgres>, people: &[Person]) {
     scene.assert_gone("the erasure", first, &others);
     scene.restore();
     scene.assert_gone("the restore", first, &others);
-    scene.move_tenant();
-    scene.assert_gone("the move", first, &others);
+    if scene.database.is_some() {
+        scene.move_tenant();
+        scene.assert_gone("the move", first, &others);
+    }
     scene.erase(second);
-    scene.assert_gone("the erasure after the move", people, &words[people.len()]);
+    scene.assert_gone("the later erasure", people, &words[people.len()]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
