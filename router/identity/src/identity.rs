@@ -1,6 +1,7 @@
 //! [`Identity`]: one way in which a customer is known, in its one spelling, and the parser that gives it.
 
 use crate::ids::customer_id;
+use crate::spellings;
 use phonenumber::Mode;
 use serde::{Deserialize, Serialize};
 use tidegate_model::{CustomerId, TenantId};
@@ -104,6 +105,19 @@ impl Identity {
             .unwrap_or_else(|| Self::External(text.to_owned()))
     }
 
+    /// The usual ways to write a number or an address, each of which [`Self::parse`] reads as this one.
+    pub fn spellings(&self) -> Vec<String> {
+        let mut all = match self {
+            Self::Phone(number) => spellings::of_number(number),
+            Self::Email(address) => spellings::of_address(address),
+            _ => Vec::new(),
+        };
+        all.sort_unstable();
+        all.dedup();
+        all.retain(|text| Self::parse(text).as_ref() == Some(self));
+        all
+    }
+
     /// What the channels derive its customer id from.
     pub fn subject(&self) -> String {
         if let Self::Phone(number) = self { format!("{PHONE_PREFIX}{number}") } else { self.text() }
@@ -193,6 +207,21 @@ mod tests {
             assert_eq!(Identity::parse(address), Some(Identity::Email("nora.vale@customer.example".into())), "{address}");
         }
         assert_eq!(["2125550131", "u-pia", "wechat:o6_bm", "+12"].map(Identity::parse), [None, None, None, None]);
+    }
+
+    #[test]
+    fn the_usual_spellings_are_listed_and_mean_the_same() {
+        for usual in [
+            &["+12125550141", "+1 212 555 0141", "+1-212-555-0141", "+1 (212) 555-0141", "+1 2125550141", "tel:+1-212-555-0141"][..],
+            &["+8613800138000", "+86 13800138000", "+86-13800138000", "+86 138 0013 8000"],
+            &["+442079460123", "+44 20 7946 0123", "+44 (0)20 7946 0123"],
+            &["pat.lee@example.com", "Pat.lee@example.com", "Pat.Lee@Example.com", "pat.lee@EXAMPLE.COM", "PAT.LEE@EXAMPLE.COM"],
+        ] {
+            let identity = Identity::parse(usual[0]).expect("an identity");
+            let listed = identity.spellings();
+            assert!(usual.iter().all(|text| listed.iter().any(|one| one == text)), "{listed:?}");
+            assert!(listed.iter().all(|text| Identity::parse(text).as_ref() == Some(&identity)), "{listed:?}");
+        }
     }
 
     #[test]

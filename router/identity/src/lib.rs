@@ -6,6 +6,7 @@
 
 mod identity;
 mod ids;
+mod spellings;
 
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]

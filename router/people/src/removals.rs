@@ -52,7 +52,21 @@ pub enum Removal {
         /// The row's number.
         row: u32,
     },
-    /// An API token that was revoked.
+    /// The rows of campaigns that were added for a number or an address while an erased customer had it.
+    RowsAt {
+        /// Its customer id.
+        address: u64,
+        /// In milliseconds since the Unix epoch.
+        from_ms: u64,
+        /// Inclusive.
+        until_ms: u64,
+    },
+    /// A webhook.
+    Webhook {
+        /// Its id.
+        id: u32,
+    },
+    /// An API token that was revoked, or whose secret was replaced.
     Token {
         /// Its id.
         id: String,
@@ -87,6 +101,13 @@ impl Administration {
     pub(crate) async fn note_removed_user(&self, login: &str, tenant: Option<u32>) {
         if self.other_shards().is_empty() {
             self.note_removal(NODE, &Removal::User { login: login.to_owned(), tenant }).await;
+        }
+    }
+
+    /// The same for a token's former secret, which a backup would bring back. Other shards would have the new one.
+    pub async fn note_rotation(&self, id: &str) {
+        if self.other_shards().is_empty() {
+            self.note_removal(TenantId::NONE, &Removal::Token { id: id.to_owned() }).await;
         }
     }
 

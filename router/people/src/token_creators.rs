@@ -28,7 +28,10 @@ struct Caller {
 #[derive(Clone, Serialize, Deserialize)]
 struct Creator {
     token: String,
-    caller: Caller,
+    /// None for a token of an earlier release.
+    caller: Option<Caller>,
+    /// Who has last rotated it, and so knows its secret.
+    rotator: Option<Caller>,
 }
 
 /// Under the seat's number.
@@ -66,13 +69,21 @@ fn home(token: &TokenView) -> TenantId {
 }
 
 impl Administration {
-    /// Notes who has made a token, and at times forgets the creators of those that are gone. The token is valid even if this fails.
-    pub async fn note_creator(&self, token: &TokenView, grant: &AdminGrant) {
+    /// Notes who has made or rotated a token, and at times forgets the creators of those that are gone. The token is valid even if this fails.
+    pub async fn note_holder(&self, token: &TokenView, grant: &AdminGrant, is_new: bool) {
         let Ok(documents) = self.documents() else { return };
         let Ok(issuer) = self.issuer() else { return };
         let tenant = home(token);
-        let creator = Creator { token: token.id.clone(), caller: Caller::of(grant) };
-        if let Err(error) = self.write_document(tenant, &token.id, |_| Ok(Some(creator))).await {
+        let id = token.id.clone();
+        let holder = Some(Caller::of(grant));
+        let note = move |before: Option<Creator>| {
+            Ok(Some(if is_new {
+                Creator { token: id, caller: holder, rotator: None }
+            } else {
+                Creator { token: id, caller: before.and_then(|before| before.caller), rotator: holder }
+            }))
+        };
+        if let Err(error) = self.write_document(tenant, &token.id, note).await {
             return tracing::warn!(token = token.id, "the creator of a token is only in the audit log: {error}");
         }
         if documents.count::<Creator>(tenant).is_multiple_of(SWEEP_EVERY) {
@@ -82,22 +93,35 @@ impl Administration {
         }
     }
 
-    fn creator(&self, token: &TokenView) -> Option<Caller> {
-        Some(self.documents().ok()?.get::<Creator>(home(token), &token.id)?.caller)
+    fn creator(&self, token: &TokenView) -> Option<Creator> {
+        self.documents().ok()?.get(home(token), &token.id)
     }
 
     /// The name of the session or the token that made a token, if this shard knows it.
     pub fn creator_of(&self, token: &TokenView) -> Option<String> {
-        self.creator(token).map(|caller| caller.name)
+        Some(self.creator(token)?.caller?.name)
     }
 
-    /// The ids of the valid API tokens that a user has made.
+    /// The ids of the valid API tokens that a user has made or rotated, in person or with such a token.
     pub fn tokens_made_by(&self, user: &User) -> Vec<String> {
         let Ok(documents) = self.documents() else { return Vec::new() };
         let Ok(issuer) = self.issuer() else { return Vec::new() };
-        let valid =
-            issuer.tokens.list().into_iter().filter(|token| token.revoked_ms.is_none() && documents.now_ms() < token.expires_ms);
-        valid.filter(|token| self.creator(token).is_some_and(|caller| caller.is(user))).map(|token| token.id).collect()
+        let mut others: Vec<_> =
+            issuer.tokens.list().into_iter().filter_map(|token| Some((self.creator(&token)?, token))).collect();
+        let mut theirs: Vec<TokenView> = Vec::new();
+        loop {
+            let is_theirs = |caller: &Caller| {
+                caller.is(user) || theirs.iter().any(|own| own.name == caller.name && own.tenant == caller.tenant)
+            };
+            let found = others.extract_if(.., |(made, _)| made.caller.iter().chain(&made.rotator).any(is_theirs));
+            let found: Vec<_> = found.map(|(_, token)| token).collect();
+            if found.is_empty() {
+                break;
+            }
+            theirs.extend(found);
+        }
+        theirs.retain(|token| token.revoked_ms.is_none() && documents.now_ms() < token.expires_ms);
+        theirs.into_iter().map(|token| token.id).collect()
     }
 
     /// Call it before a desk token is handed out. Only a person's are noted: a program draws them for the agents themselves.

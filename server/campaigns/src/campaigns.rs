@@ -128,10 +128,12 @@ impl Feature for Campaigns {
     }
 
     fn remove(self: Arc<Self>, tenant: TenantId, removal: &Removal) -> BoxFuture<Result<usize, Problem>> {
-        let row = if let Removal::CampaignRow { campaign, row } = *removal { Some([campaign, row]) } else { None };
+        let removal = removal.clone();
         Box::pin(async move {
-            let Some(row) = row.filter(|_| self.lists.store.has_data(tenant)) else { return Ok(0) };
-            self.leader.call(tenant, removal::ERASE_ROW, &row).await.map_err(|error| problem(&error, Language::English))
+            if !matches!(removal, Removal::CampaignRow { .. } | Removal::RowsAt { .. }) || !self.lists.store.has_data(tenant) {
+                return Ok(0);
+            }
+            self.leader.call(tenant, removal::REMOVE, &removal).await.map_err(|error| problem(&error, Language::English))
         })
     }
 

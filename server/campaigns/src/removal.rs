@@ -2,7 +2,7 @@
 
 use super::accounts::Accounts;
 use super::address::Channel;
-use super::data::Data;
+use super::data::{Campaign, Data};
 use super::error::{Language, Result};
 use super::leader::Calls;
 use super::operation::{Request, internal};
@@ -17,10 +17,11 @@ use tidegate_feature::internal::Route;
 use tidegate_http::Problem;
 use tidegate_model::port::{BoxFuture, Ingress as _};
 use tidegate_model::{ConversationId, CustomerId, Millis, TenantId, Timestamp};
+use tidegate_router::internal::Removal;
 use tidegate_services::internal::{ErasedRecords, no_leader, problem, wall_ms};
 
 const ERASE: &str = "eraseRows";
-pub(super) const ERASE_ROW: &str = "eraseRow";
+pub(super) const REMOVE: &str = "removeRows";
 const DAY_MS: u64 = 86_400_000;
 const RETENTION: Millis = Millis(365 * DAY_MS);
 /// How soon a node drops the rows of a tenant that it no longer leads.
@@ -31,7 +32,7 @@ const EXPIRE_EVERY: Millis = Millis(600_000);
 type Whose = (HashSet<u64>, HashSet<String>);
 
 pub(super) fn operations() -> Vec<Route<Routes>> {
-    vec![internal(ERASE, erase), internal(ERASE_ROW, erase_row)]
+    vec![internal(ERASE, erase), internal(REMOVE, remove)]
 }
 
 /// Has the leader erase the rows of these customers and conversations.
@@ -106,14 +107,29 @@ async fn erase(routes: Arc<Routes>, Request { tenant, .. }: Request, whose: Whos
     routes.store.change(tenant, erase).await
 }
 
-/// Counts the row, if there is one.
-async fn erase_row(routes: Arc<Routes>, Request { tenant, .. }: Request, [campaign, row]: [u32; 2]) -> Result<usize> {
-    let erase = move |data: &mut Data| {
-        let exists = data.campaign(campaign).is_ok_and(|campaign| campaign.row(row).is_some());
-        if exists {
-            data.campaign_mut(campaign)?.update(row, |row| row.erase(wall_ms()));
+/// Erases the rows that a removal names, and counts them.
+async fn remove(routes: Arc<Routes>, Request { tenant, .. }: Request, removal: Removal) -> Result<usize> {
+    let is_named = move |campaign: &Campaign, row: &Row| match removal {
+        Removal::CampaignRow { campaign: id, row: number } => campaign.id == id && row.number == number,
+        Removal::RowsAt { address, from_ms, until_ms } => {
+            let is_it = |text: &String| campaign.settings.channel.customer_at(tenant, text).0 == address;
+            (from_ms..=until_ms).contains(&row.added_at) && row.addresses.iter().any(is_it)
         }
-        Ok(usize::from(exists))
+        _ => false,
+    };
+    let find = move |data: &Data| {
+        let rows = data.campaigns().flat_map(|campaign| campaign.rows().map(move |row| (campaign, row)));
+        Ok(rows
+            .filter(|(campaign, row)| is_named(campaign, row))
+            .map(|(campaign, row)| (campaign.id, row.number))
+            .collect::<Vec<_>>())
+    };
+    let found = routes.store.compute(tenant, find).await?;
+    let erase = move |data: &mut Data| {
+        for (id, number) in &found {
+            data.campaign_mut(*id)?.update(*number, |row| row.erase(wall_ms()));
+        }
+        Ok(found.len())
     };
     routes.store.change(tenant, erase).await
 }

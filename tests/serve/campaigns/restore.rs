@@ -63,7 +63,7 @@ fn removals_outlive_a_restore_by_any_later_copy() {
 }
 
 #[test]
-fn so_do_blocks_revoked_tokens_erased_agents_and_removed_records_and_rows() {
+fn so_do_blocks_former_secrets_erased_agents_and_removed_records_rows_and_webhooks() {
     let site = site_with(LINE);
     let [data, backup, keys] = ["data", "backup", "keys"].map(|name| site.path(name).display().to_string());
     let node = site.start();
@@ -72,10 +72,15 @@ fn so_do_blocks_revoked_tokens_erased_agents_and_removed_records_and_rows() {
     api.ok("POST", "customers", json!({ "external_ids": ["blocked"] }));
     let campaign = api.create(settings("May"), json!([{ "addresses": [RITA] }, { "addresses": [OTTO] }]));
     let token = ok(&node, Site::ADMIN, "POST", "tokens", json!({ "name": "leaked", "role": "admin" }));
+    let rotated = ok(&node, Site::ADMIN, "POST", "tokens", json!({ "name": "rotated", "role": "admin" }));
+    let hook = || api.ok("POST", "webhooks", json!({ "url": "https://receiver.invalid/", "paused": true }))["id"].take();
+    let [removed_hook, kept_hook] = [hook(), hook()];
     api.ok("PUT", "agents/77", json!({ "name": "Formerly" }));
     tidegate(["backup", &data, &backup]).ends(0, &[]);
 
     api.ok("DELETE", "customers/removed", Value::Null);
+    api.ok("DELETE", &format!("webhooks/{}", text(&removed_hook)), Value::Null);
+    ok(&node, Site::ADMIN, "POST", &format!("tokens/{}/rotate", text(&rotated["id"])), json!({}));
     api.ok("PUT", "customers/blocked/block", Value::Null);
     api.ok("DELETE", &format!("{campaign}/rows/1"), Value::Null);
     ok(&node, Site::ADMIN, "DELETE", &format!("tokens/{}", text(&token["id"])), Value::Null);
@@ -92,7 +97,9 @@ fn so_do_blocks_revoked_tokens_erased_agents_and_removed_records_and_rows() {
     assert_eq!(api.get("customers/blocked")["blocked"], true);
     let rows = json!(api.rows(&campaign)).to_string();
     assert!(!rows.contains(RITA) && rows.contains(OTTO), "{rows}");
-    assert_eq!(ask(&node, &text(&token["token"]), "GET", "tokens", Value::Null).status, 401);
+    assert_eq!([token, rotated].map(|old| ask(&node, &text(&old["token"]), "GET", "tokens", Value::Null).status), [401; 2]);
+    let hooks = api.get("webhooks")["webhooks"].take();
+    assert_eq!((&hooks[0]["id"], &hooks[1]), (&kept_hook, &Value::Null));
     assert_eq!(api.get("agents/77/tenures")["tenures"][0]["name"], "#77-0");
 }
 

@@ -23,8 +23,8 @@ fn accounts(admin: Admin<'_>, path: &str) -> Vec<u64> {
 }
 
 /// An SMS on account 31 and a WhatsApp message on 32 from the number, and a stranger on 33 whose Telegram id has the same digits.
-async fn start() -> (Site, Node) {
-    let mock = Mock::start(|_, _| (200, json!({}))).await;
+async fn start() -> ((Site, Mock), Node) {
+    let mock = Mock::start(|_, _| (200, json!({ "sid": "SM1" }))).await;
     let names = ["twilio", "whatsapp", "telegram", "signed"];
     let site = site(&(31..).zip(names).map(|(number, name)| mock.account(name, number)).collect::<String>());
     let node = site.start();
@@ -34,7 +34,7 @@ async fn start() -> (Site, Node) {
     let message = json!({ "message_id": 5, "chat": { "id": 12_125_550_121_u64, "type": "private" }, "text": "stranger" });
     callback(&node, "telegram", "", &json!({ "update_id": 1, "message": message }).to_string());
     eventually("three contacts", || (accounts(Admin(&node, Site::ADMIN), "history").len() == 3).then_some(()));
-    (site, node)
+    ((site, mock), node)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -269,4 +269,85 @@ async fn changes_of_customers_are_events_for_those_who_ask_for_them() {
     ];
     let of_conversations = [0, 1].map(|at| json!(["tidegate.customer.erased.v1", null, erased["conversations"][at]]));
     assert_eq!(seen, [&of_records.map(|(kind, id)| event(kind, id))[..], &of_conversations].concat());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn two_holders_of_one_thread_each_read_their_own_messages() {
+    let (_site, node) = start().await;
+    let admin = Admin(&node, Site::ADMIN);
+    admin.ok("POST", "customers", &json!({ "phones": [NUMBER], "external_ids": ["old"] }));
+    admin.ok("PATCH", "customers/old", &json!({ "phones": [] }));
+    admin.ok("POST", "customers", &json!({ "phones": [NUMBER], "external_ids": ["new"] }));
+    sms(&node, NUMBER, "betasms");
+    eventually("the text", || (accounts(admin, "history?q=betasms") == [31]).then_some(()));
+    for (path, expected) in [
+        ("customers/old/contacts?items=true", [true, false]),
+        ("customers/new/contacts?items=true", [false, true]),
+        ("history?customer=new&items=true&summaries=true", [false, true]),
+    ] {
+        let page = admin.ok("GET", path, &Value::Null).to_string();
+        assert_eq!(["alphasms", "betasms"].map(|word| page.contains(word)), expected, "{path}");
+    }
+}
+
+/// Up to 0.3, every id was derived from the text as it was written. Now that takes a record with this very spelling.
+#[tokio::test(flavor = "multi_thread")]
+async fn ids_that_were_derived_from_another_spelling_are_erased_too() {
+    let (_site, node) = start().await;
+    let admin = Admin(&node, Site::ADMIN);
+    for (key, written) in
+        ["Pat@Example.com", "+1 212 555 0141", "Vic.Lee@example.com", "Vi.Lee@example.com"].into_iter().enumerate()
+    {
+        let record = admin.ok("POST", "customers", &json!({ "external_ids": [written] }));
+        let task = json!({ "account": 1, "customer": written });
+        assert_eq!(with_header(&node, Site::ADMIN, ("POST", "~/contacts"), &format!("idempotency-key: {key}"), task).status, 201);
+        admin.ok("DELETE", &format!("customers/{}", text(&record["id"])), &Value::Null);
+    }
+    admin.ok("POST", "customers", &json!({ "phones": ["+12125550141"], "emails": ["pat@example.com"], "external_ids": ["pat"] }));
+    let erased = |path: &str| admin.ok("POST", &format!("customers/{path}/erase"), &json!({}))["removed"]["conversations"].take();
+    assert_eq!(["pat", "vic.lee@example.com", "Vi.Lee@example.com"].map(erased), [2, 1, 1]);
+}
+
+/// A campaign of texts that is not started, and a function that adds a row to it.
+fn campaign(admin: Admin<'_>) -> (String, impl Fn(Value)) {
+    let rules = json!({ "hours": { "mon-sun": "00:00-24:00" }, "zone": "UTC", "attempts_max": 1 });
+    let name = format!("Reminders {}", admin.list("campaigns", "campaigns").len());
+    let settings = json!({ "name": name, "channel": "sms", "account": "twilio", "message": { "text": "Hello" }, "rules": rules });
+    let path = format!("campaigns/{}", admin.ok("POST", "campaigns", &settings)["id"]);
+    (path.clone(), move |row| assert_eq!(admin.ok("POST", &format!("{path}/rows"), &json!({ "rows": [row] }))["added"], 1))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_campaigns_row_belongs_to_whoever_had_its_number_when_it_was_added() {
+    for (erased, left) in [("old", [false, true]), ("new", [true, false]), ("%2B12125550121", [true, false])] {
+        let (_site, node) = start().await;
+        let admin = Admin(&node, Site::ADMIN);
+        let (path, add) = campaign(admin);
+        admin.ok("POST", "customers", &json!({ "phones": [NUMBER], "external_ids": ["old"] }));
+        add(json!({ "addresses": [NUMBER], "key": "oldrow" }));
+        admin.ok("POST", &format!("{path}/start"), &Value::Null);
+        admin.await_results(&path, &["sent"]);
+        admin.ok("PATCH", "customers/old", &json!({ "phones": [] }));
+        admin.ok("POST", "customers", &json!({ "phones": [NUMBER], "external_ids": ["new"] }));
+        let (later, add) = campaign(admin);
+        add(json!({ "addresses": [NUMBER], "key": "newrow" }));
+
+        assert_eq!(admin.ok("POST", &format!("customers/{erased}/erase"), &json!({ "linked": true }))["campaign_rows"], 1);
+        let has_row = |path| json!(admin.list(&format!("{path}/rows"), "rows")).to_string().contains(NUMBER);
+        assert_eq!([path, later].map(has_row), left, "{erased}");
+        assert_eq!(accounts(admin, "history?q=alphasms").len(), usize::from(left[0]), "{erased}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_blocked_customers_row_gets_no_text_at_another_number() {
+    let (_site, node) = start().await;
+    let admin = Admin(&node, Site::ADMIN);
+    let (path, add) = campaign(admin);
+    admin.ok("POST", "customers", &json!({ "external_ids": ["blocked"] }));
+    admin.ok("PUT", "customers/blocked/block", &Value::Null);
+    add(json!({ "addresses": ["+12125550161"], "customer": "blocked" }));
+    add(json!({ "addresses": ["+12125550162"], "customer": "other" }));
+    admin.ok("POST", &format!("{path}/start"), &Value::Null);
+    admin.await_results(&path, &["invalid", "sent"]);
 }

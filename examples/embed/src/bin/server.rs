@@ -30,10 +30,9 @@ impl Channel for Udp {
             let task = tokio::spawn(async move {
                 let mut text = [0; 1_024];
                 while let Ok((length, from)) = socket.recv_from(&mut text).await {
-                    let sender = Sender::new("udp", &from.to_string());
                     let id = format!("{:?}", SystemTime::now());
                     customers.lock().unwrap().insert(Host::conversation(&account, &from.to_string()), (socket.clone(), from));
-                    let _may_be_lost = host.message_from(&account, &sender, id.as_bytes(), &text[..length]).await;
+                    _ = host.message_from(&account, &Sender::new("udp", &from.to_string()), id.as_bytes(), &text[..length]).await;
                 }
             });
             running.1.push(task.abort_handle());

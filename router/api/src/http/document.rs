@@ -58,8 +58,8 @@ pub fn openapi(others: Option<OpenApi>) -> OpenApi {
     let token = HttpBuilder::new().scheme(HttpAuthScheme::Bearer).description(Some(says)).build();
     components.add_security_scheme(super::op::TOKEN_SCHEME, SecurityScheme::Http(token));
     components.schemas.insert("Problem".to_owned(), problem_shape());
-    components.schemas.insert("Event".to_owned(), events::schema(tidegate_store::events::EVENT_TYPES));
-    components.schemas.insert("CustomerEvent".to_owned(), events::schema(tidegate_store::events::CUSTOMER_EVENT_TYPES));
+    components.schemas.insert("Event".to_owned(), events::schema());
+    components.schemas.insert("CustomerEvent".to_owned(), events::customer_schema());
     document.components = Some(components);
     for op in operations::all() {
         super::op::describe(op, &mut document);

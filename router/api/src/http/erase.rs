@@ -13,7 +13,7 @@ use super::errors::to_problem;
 use super::idempotency::Answer;
 use super::json::Fields;
 use super::request::Sent;
-use super::{Api, checks, customers, names};
+use super::{Api, checks, customers, names, removals};
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
@@ -365,8 +365,17 @@ impl Request<'_> {
             names::keep_reason(api, id, ERASED_REASON).await?;
         }
         // First, so that nothing more is dialled, and because the keys are the way to the customer's other ids.
-        let mut whose: Vec<_> = senders.iter().flatten().copied().map(Whom::Customer).chain(readings.clone()).collect();
-        let mut rows = erase_rows(api, id, &whose).await?;
+        let shared_rows: Vec<_> = plan.iter().flat_map(ErasurePlan::shared_rows).collect();
+        let own = senders.iter().flatten().filter(|id| plan.iter().all(|plan| !plan.shares(**id)));
+        let mut whose: Vec<_> = own.copied().map(Whom::Customer).collect();
+        whose.extend(readings.iter().filter(|_| shared_rows.is_empty()));
+        let mut rows = Vec::new();
+        for shared in shared_rows {
+            // Their conversations are in the plan.
+            rows.extend(vec![Vec::new(); removals::in_features(api, id, shared.clone()).await?]);
+            api.people().note_removal(id, &shared).await;
+        }
+        rows.extend(erase_rows(api, id, &whose).await?);
         let _erased_anyway = store_call_records(api, id, (target, form), plan.as_ref(), cancels).await;
         let mut erased = match customer.zip(plan.as_ref()) {
             Some((customer, plan)) => {
@@ -385,7 +394,9 @@ impl Request<'_> {
         let campaign_rows = Some(rows.len()).filter(|count| *count > 0);
         if campaign_rows.is_some() {
             let erased = erased.get_or_insert_with(|| Erased { conversations: Vec::new(), left: Vec::new() });
-            follow_rows((api, id), rows.concat(), with_linked, erased).await?;
+            let mut reached = rows.concat();
+            reached.retain(|conversation| plan.iter().all(|plan| !plan.spares(*conversation)));
+            follow_rows((api, id), reached, with_linked, erased).await?;
         }
         let mut chats = erased.as_ref().map(|erased| erased.conversations.clone()).unwrap_or_default();
         if let Ok(directory) = api.directory(id) {

@@ -26,7 +26,8 @@ const BODY_BYTES_MAX: usize = 1_024;
 struct AgentErasure {
     /// How many were removed of each kind: `agents`, `logins`, `practice_results` and `workforce_records`.
     removed: BTreeMap<&'static str, usize>,
-    /// Where their name or login may remain: `audit_log`, `routing_log` until its segments expire, and `messages` that mention them.
+    /// Where their name or login may remain: `audit_log`, `routing_log` until its segments expire, `messages` that mention them,
+    /// and the `created_by` of `api_tokens`.
     remaining: Vec<&'static str>,
 }
 
@@ -76,7 +77,7 @@ async fn erase_former(Path((tenant, agent)): Path<(String, String)>, sent: Sent)
         api.people().note_removal(tenant, &Removal::FormerAgent { seat: seat.0, removals }).await;
     }
     api.people().scrub_records().await;
-    Ok(Json(AgentErasure { removed, remaining: vec!["audit_log", "routing_log", "messages"] }))
+    Ok(Json(AgentErasure { removed, remaining: vec!["audit_log", "routing_log", "messages", "api_tokens"] }))
 }
 
 /// Erases an agent who has left, and counts what it has removed. It may be repeated.

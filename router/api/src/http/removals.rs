@@ -1,7 +1,7 @@
 //! Carries erasures and removals to the features, and repeats those that happened after the backup from which a node was restored.
 
 use super::errors::to_problem;
-use super::{Api, erase, former_agents, names};
+use super::{Api, erase, former_agents, names, webhooks};
 use tidegate_core::tenant::AccessChange;
 use tidegate_http::Problem;
 use tidegate_model::port::{BoxFuture, PortError};
@@ -69,7 +69,8 @@ async fn repeat(api: &Api, tenant: TenantId, removal: &Removal) -> Result<(), Pr
             }
             Ok(())
         }
-        Removal::CampaignRow { .. } => in_features(api, tenant, removal.clone()).await.map(drop),
+        Removal::CampaignRow { .. } | Removal::RowsAt { .. } => in_features(api, tenant, removal.clone()).await.map(drop),
+        Removal::Webhook { id } => webhooks::remove_again(api, tenant, *id).await,
         Removal::Erasure { customers, conversations, records, cancels } => {
             let conversations: Vec<_> = conversations.iter().copied().map(ConversationId).collect();
             let customers = customers.iter().map(|id| Whom::Customer(CustomerId(*id)));

@@ -133,8 +133,10 @@ async fn minted(
         ready.api.may_mint().await?;
         let minted = blocking(make).await?;
         ready.api.people().tell_of_token(&minted.view.id).await;
-        if status == StatusCode::CREATED {
-            ready.api.people().note_creator(&minted.view, &ready.grant).await;
+        let is_new = status == StatusCode::CREATED;
+        ready.api.people().note_holder(&minted.view, &ready.grant, is_new).await;
+        if !is_new {
+            ready.api.people().note_rotation(&minted.view.id).await;
         }
         text = Some(minted.text);
         Ok(Answer::of(status, &ready.api.token_row(&minted.view)))

@@ -14,7 +14,7 @@ use super::idempotency::{self, Answer, Key};
 use super::json::Fields;
 use super::request::{Asked, Sent};
 use super::vocabulary::Vocabulary;
-use super::{checks, forward};
+use super::{Api, checks, forward};
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
@@ -25,6 +25,7 @@ use tidegate_http::Problem;
 use tidegate_model::ids::TenantId;
 use tidegate_node::node::NodeHandle;
 use tidegate_node::webhook::{self, Draft, HookView, Letter, URL_BYTES_MAX, Webhooks};
+use tidegate_people::internal::Removal;
 use tidegate_store::events::{Body as Text, EventNo, EventNoError, Names, PATTERNS_MAX, cloud_event};
 
 /// Largest body of these routes, in bytes.
@@ -141,7 +142,20 @@ async fn write(sent: Sent, tenant: &str, id: Option<&str>, name: &str, act: Act)
     let key = idempotency::key(&ready.headers, &ready.grant.name, &format!("webhooks/{tenant}/{id}/{name}"))?;
     let narrowed = Vocabulary::of_caller().narrow_webhook(&ready.body, matches!(act, Act::Create));
     let body = narrowed.unwrap_or_else(|| ready.body.to_vec());
-    forward::fulfil(&ready.api, Wish { tenant, id, act, key, body }).await
+    let removes = matches!(act, Act::Remove);
+    let response = forward::fulfil(&ready.api, Wish { tenant, id, act, key, body }).await?;
+    if removes {
+        ready.api.people().note_removal(tenant, &Removal::Webhook { id }).await;
+    }
+    Ok(response)
+}
+
+/// Removes a webhook that a restore has brought back, if it has.
+pub(super) async fn remove_again(api: &Api, tenant: TenantId, id: u32) -> Result<(), Problem> {
+    match forward::fulfil(api, Wish { tenant, id, act: Act::Remove, key: None, body: Vec::new() }).await {
+        Err(problem) if problem.status != StatusCode::NOT_FOUND => Err(problem),
+        _ => Ok(()),
+    }
 }
 
 impl Wish {

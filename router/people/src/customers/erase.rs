@@ -3,8 +3,10 @@
 
 use super::index::{Handle, Stored};
 use super::sources::Reach;
+use super::tenure::Period;
 use super::{Customer, Directory, RecordState};
 use crate::error::Error;
+use crate::removals::Removal;
 use std::time::{Duration, Instant};
 use tidegate_model::input::{Closing, Inbound, InboundAct, Input, SeatAct, SeatInput};
 use tidegate_model::output::{Outcome, Refusal};
@@ -32,6 +34,26 @@ impl ErasurePlan {
     /// number at a provider that is not known.
     pub fn uncertain(&self) -> &[ConversationId] {
         &self.0.uncertain
+    }
+
+    /// Whether a conversation is, or may be, that of another holder of one of the customer's numbers or addresses.
+    pub fn spares(&self, conversation: ConversationId) -> bool {
+        self.0.uncertain.contains(&conversation) || self.0.foreign.contains(&conversation)
+    }
+
+    /// Whether another holder's records may be found by this id.
+    pub fn shares(&self, customer: CustomerId) -> bool {
+        !self.0.shared.is_empty() && self.0.divided.contains(&Handle::Customer(customer))
+    }
+
+    /// The rows of campaigns that are the customer's under such ids.
+    pub fn shared_rows(&self) -> impl Iterator<Item = Removal> {
+        let rows = |(id, period): &(CustomerId, Period)| Removal::RowsAt {
+            address: id.0,
+            from_ms: *period.start(),
+            until_ms: *period.end(),
+        };
+        self.0.shared.iter().map(rows)
     }
 
     /// Takes a conversation although it is uncertain, because a person has named it.

@@ -14,6 +14,7 @@ use tidegate_model::output::Item;
 use tidegate_model::port::{PortError, TranscriptItem};
 use tidegate_model::{ConversationId, CustomerId};
 use tidegate_store::internal::customer_of;
+use tidegate_store::keys::Keys;
 
 /// The newest conversations of each identity whose verified links are followed.
 const FOLLOWED_MAX: usize = 32;
@@ -30,8 +31,12 @@ pub(super) struct Reach {
     pub(super) uncertain: Vec<ConversationId>,
     /// The handles that were theirs for a time.
     pub(super) divided: Vec<Handle>,
-    /// Those of them by which campaigns and senders of e-mail count as this customer.
+    /// Those of them by which senders of e-mail count as this customer, and campaigns' rows unless they are `shared`.
     addresses: Vec<Handle>,
+    /// The numbers and addresses that are theirs only in a period.
+    pub(super) shared: Vec<(CustomerId, Period)>,
+    /// The conversations of those handles that are wholly somebody else's.
+    pub(super) foreign: Vec<ConversationId>,
     /// Of those handles' conversations, the ones that are wholly theirs, and when the uncertain ones were.
     pub(super) conversations: Vec<ConversationId>,
     periods: Vec<(ConversationId, Vec<Period>)>,
@@ -62,7 +67,7 @@ impl Sources {
         (self.customers.clone(), self.conversations.clone())
     }
 
-    /// Whether a contact that such a search has found is the customer's. An open one has no end.
+    /// Whether a contact or an item that such a search has found is the customer's. An open contact has no end.
     pub fn includes(&self, conversation: ConversationId, began_ms: u64, ended_ms: Option<u64>) -> bool {
         let overlaps = |period: &Period| began_ms <= *period.end() && ended_ms.is_none_or(|ended_ms| ended_ms >= *period.start());
         let mut shared = self.periods.iter().filter(|(own, _)| *own == conversation).peekable();
@@ -104,21 +109,31 @@ impl Directory<'_> {
         Ok(if is_known { literal } else { parsed })
     }
 
+    /// The other customer ids that have a conversation, and were derived from the same number or address.
+    async fn ids_of_other_spellings(&self, identity: &Identity) -> Result<Vec<CustomerId>, Error> {
+        let parsed = if let Identity::External(id) = identity { Identity::parse(id) } else { Some(identity.clone()) };
+        let Some(parsed @ (Identity::Phone(_) | Identity::Email(_))) = parsed else { return Ok(Vec::new()) };
+        let own = identity.customer_id(self.tenant);
+        let look_up = move |keys: &Keys, tenant| {
+            let mut texts = parsed.spellings();
+            texts.extend(Some(parsed.subject()).filter(|subject| !texts.contains(subject)));
+            let mut found = Vec::new();
+            for id in texts.iter().map(|text| customer_id(tenant, text)).filter(|id| *id != own) {
+                let threads = keys.newest_threads_of(tenant, id).map_err(|_| Error::Internal("the keys cannot be read"))?;
+                found.extend((!threads.is_empty()).then_some(id));
+            }
+            Ok(found)
+        };
+        self.with_keys(move |keys, tenant| Ok(look_up(keys, tenant))).await?
+    }
+
     /// An identity's own handle, and its threads that have another or none.
     pub(super) async fn reach_of(&self, identity: &Identity) -> Result<Reach, Error> {
         let own = self.handle(identity);
         let mut reach = Reach { handles: vec![own], ..Reach::default() };
         // A platform's own id may be a number or an address, and then names the same person.
-        let other = match identity {
-            Identity::Phone(number) => Some(Identity::External(number.clone())),
-            Identity::External(id) => Identity::parse(id),
-            _ => None,
-        };
-        if let Some(other) = other.map(|other| self.handle(&other)).filter(|other| *other != own)
-            && self.index.record_of(other)?.is_none()
-            && !self.conversations(other).await?.is_empty()
-        {
-            reach.handles.push(other);
+        for other in self.ids_of_other_spellings(identity).await?.into_iter().map(Handle::Customer) {
+            reach.handles.extend(self.index.record_of(other)?.is_none().then_some(other));
         }
         // Each spelling, and the channel that must have vouched for it if it could be somebody else's id at another.
         let spellings = match (identity, identity.at_channel()) {
@@ -207,12 +222,17 @@ impl Directory<'_> {
                         reach.uncertain.push(conversation);
                         reach.periods.push((conversation, tenure.periods.clone()));
                     }
-                    Share::Nothing => {}
+                    Share::Nothing => reach.foreign.push(conversation),
                 }
             }
         }
         if is_all_theirs || self.handles(customer).contains(&handles[0]) {
             reach.addresses.extend(handles);
+        }
+        if let Handle::Customer(id) = handles[0]
+            && (!is_all_theirs || tenure.has_other_holder)
+        {
+            reach.shared.extend(tenure.periods.iter().map(|period| (id, period.clone())));
         }
         reach.divided.extend(handles);
         Ok(())

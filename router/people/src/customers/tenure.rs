@@ -27,6 +27,7 @@ pub(super) struct Held {
 /// When a handle was one customer's, if that is not always.
 pub(super) struct Tenure {
     pub(super) periods: Vec<Period>,
+    pub(super) has_other_holder: bool,
     /// What was written before this time may be theirs too.
     doubtful_before_ms: u64,
 }
@@ -116,7 +117,7 @@ impl Directory<'_> {
         // Whoever is named only by the identity may be its former holder, and a record may have been told of it late.
         let is_doubtful = !customer.is_saved() || ends.is_empty();
         let first_ms = periods.iter().map(|period| *period.start()).min().unwrap_or(0);
-        Ok(Some(Tenure { periods, doubtful_before_ms: if is_doubtful { first_ms } else { 0 } }))
+        Ok(Some(Tenure { periods, has_other_holder: !ends.is_empty(), doubtful_before_ms: if is_doubtful { first_ms } else { 0 } }))
     }
 
     /// It goes by when the customer wrote or called, because an answer or the end may come after a number has changed hands.

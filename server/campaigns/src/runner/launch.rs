@@ -8,9 +8,11 @@ use crate::rules::Effective;
 use crate::settings::Settings;
 use serde_json::json;
 use std::time::Duration;
+use tidegate_channels::ids;
 use tidegate_channels::internal::{Dispatched, NotStarted, OutboundAttempt};
 use tidegate_model::internal::campaign::{AttemptAct, AttemptKey, AttemptResult};
 use tidegate_model::limits::BODY_BYTES_MAX;
+use tidegate_model::port::Ingress as _;
 use tidegate_model::{ConversationId, QueueName};
 use tidegate_services::internal::not_running;
 
@@ -36,6 +38,10 @@ impl Launch {
         let (parts, is_call) = (&tenant.parts, settings.channel == Channel::Voice);
         let account = parts.accounts.find(tenant.id, &settings.account).filter(|account| account.channel == settings.channel);
         let account = account.ok_or_else(not_running)?.id;
+        let is_blocked = |own: &String| tenant.node().is_blocked(tenant.id, ConversationId::NONE, ids::customer(tenant.id, own));
+        if !is_call && row.customer.as_ref().is_some_and(is_blocked) {
+            return Err(NotStarted::Invalid("The customer is blocked".to_owned()));
+        }
         let attempt = OutboundAttempt {
             conversation,
             campaign: settings.name.clone(),

@@ -5,7 +5,7 @@
 use super::naming::pascal;
 use crate::http::shape::{Record, any_text, array, one_of, or_null, switch, whole, words};
 use serde_json::{Value, json};
-use tidegate_store::events::CUSTOMER_EVENT_TYPES;
+use tidegate_store::events::EVENT_TYPES;
 use utoipa::openapi::{RefOr, Schema};
 
 /// The `data` of one type of event.
@@ -59,24 +59,31 @@ fn data(kind: &str) -> Option<Record> {
             .with("terms_q16", empty().texts("base queue wait idle cost affinity overdue").inline())
             .with("runner_up?", empty().texts("id score_q16").inline()),
         "webhook.ping" => empty(),
-        _ if CUSTOMER_EVENT_TYPES.contains(&kind) => {
-            empty().texts("customer_id?").optional("conversation", any_text()).optional("conversation_id", any_text())
-        }
         _ => return None,
     })
 }
 
-/// Any event of these types, told apart by `type`.
-pub(super) fn schema(types: &[&str]) -> RefOr<Schema> {
+fn envelope(kind: RefOr<Schema>) -> Record {
+    Record::default()
+        .texts("specversion id source time datacontenttype sequence tenant")
+        .with("type", kind)
+        .optional("subject", any_text())
+}
+
+/// Its `type` is an open list.
+pub(super) fn customer_schema() -> RefOr<Schema> {
+    let data = Record::default().texts("customer_id?").optional("conversation", any_text()).optional("conversation_id", any_text());
+    envelope(any_text()).with("data", data.named("CustomerEventData")).named("CustomerEvent")
+}
+
+/// Any other event, told apart by `type`.
+pub(super) fn schema() -> RefOr<Schema> {
     let event = |kind: &&str| {
-        let envelope = Record::default()
-            .texts("specversion id source time datacontenttype sequence tenant")
-            .with("type", words(&[&format!("tidegate.{kind}.v1")]))
-            .optional("subject", any_text());
+        let envelope = envelope(words(&[&format!("tidegate.{kind}.v1")]));
         let name = pascal(kind);
         Some(envelope.with("data", data(kind)?.named(&format!("{name}Data"))).named(&format!("{name}Event")))
     };
-    one_of(types.iter().filter_map(event).collect())
+    one_of(EVENT_TYPES.iter().filter_map(event).collect())
 }
 
 /// The document's `webhooks`: the request that a receiver gets.

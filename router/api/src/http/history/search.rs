@@ -386,6 +386,9 @@ async fn page(
         found.retain(|Found { contact, .. }| {
             sources.includes(contact.conversation, contact.began_at.0, contact.ended_at.map(|at| at.0))
         });
+        for Found { contact, items, .. } in &mut found {
+            items.retain(|item| sources.includes(contact.conversation, item.at.0, Some(item.at.0)));
+        }
         let is_readable = |found: &Found| !found.items.iter().any(TranscriptItem::is_erased);
         let whose: Vec<_> =
             found.iter().map(|found| ((found.contact.conversation, found.contact.customer), is_readable(found))).collect();

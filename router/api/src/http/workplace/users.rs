@@ -59,7 +59,7 @@ struct UserRow {
     has_totp: bool,
     /// For `If-Match`. It changes with the roles, the tenant, the seat, `email` and `has_password`.
     etag: String,
-    /// Only when the user is removed: the ids of the API tokens that they have made, which stay valid until they are revoked.
+    /// Only when the user is removed: the ids of the API tokens that they have made or rotated, which stay valid until they are revoked.
     #[serde(skip_serializing_if = "Option::is_none")]
     api_tokens: Option<Vec<String>>,
 }
