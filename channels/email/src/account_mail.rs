@@ -42,7 +42,9 @@ pub struct AccountMail {
 
 /// The mailboxes that this node sends for. Clones share them.
 #[derive(Clone, Default)]
-pub(crate) struct Senders(Arc<Mutex<HashMap<(TenantId, AccountId), Weak<Leader>>>>);
+pub(crate) struct Senders(Arc<Mutex<Leaders>>);
+
+type Leaders = HashMap<(TenantId, AccountId), Weak<Leader>>;
 
 impl Senders {
     pub(crate) fn insert(&self, leader: &Arc<Leader>) {

@@ -5,25 +5,39 @@
 
 use phonenumber::Mode;
 
+/// The fewest digits that are written as a group.
+const GROUP_MIN: usize = 2;
+
 /// For a number in E.164.
 pub(crate) fn of_number(e164: &str) -> Vec<String> {
-    let mut all = vec![e164.to_owned()];
+    let mut all = vec![e164.to_owned(), e164.replacen('+', "00", 1)];
     let Ok(number) = phonenumber::parse(None, e164) else { return all };
-    let international = number.format().mode(Mode::International).to_string();
-    let groups: Vec<&str> = international.split([' ', '-']).collect();
-    let [country, area, rest @ ..] = &groups[..] else { return all };
+    let official = number.format().mode(Mode::International).to_string();
+    let official: Vec<&str> = official.split([' ', '-']).collect();
+    let [country, area, rest @ ..] = &official[..] else { return all };
+    let Some(national) = e164.strip_prefix(country) else { return all };
+    let has_trunk_zero = number.format().mode(Mode::National).to_string().starts_with('0');
+    let mut groupings = groupings(national, 3);
+    groupings.push(official[1..].to_vec());
     for separator in [" ", "-", "."] {
+        for groups in groupings.iter().map(|groups| groups.join(separator)) {
+            all.extend([format!("{country}{separator}{groups}"), format!("{country} {groups}")]);
+        }
         let local = rest.join(separator);
-        all.extend([
-            groups.join(separator),
-            format!("{country}{separator}{area}{}", rest.concat()),
-            format!("{country} {area}{separator}{local}"),
-            format!("{country} {area} {}", rest.concat()),
-            format!("{country} ({area}) {local}"),
-            format!("{country} (0){area} {local}"),
-        ]);
+        all.push(format!("{country} ({area}) {local}"));
+        all.extend(has_trunk_zero.then(|| format!("{country} (0){area} {local}")));
     }
     all.push(number.format().mode(Mode::Rfc3966).to_string());
+    all
+}
+
+/// Each way to write digits in at most so many groups.
+fn groupings(digits: &str, most: usize) -> Vec<Vec<&str>> {
+    let mut all = vec![vec![digits]];
+    for at in (GROUP_MIN..=digits.len().saturating_sub(GROUP_MIN)).filter(|_| most > 1) {
+        let (first, rest) = digits.split_at(at);
+        all.extend(groupings(rest, most - 1).into_iter().map(|groups| [vec![first], groups].concat()));
+    }
     all
 }
 

@@ -12,8 +12,8 @@ use tidegate_model::{SeatId, TenantId};
 use tidegate_store::auth::{AdminGrant, TokenView};
 use tidegate_store::documents::Document;
 
-/// The drawers that one seat remembers. Beyond it, those whose tokens end first are forgotten.
-const DRAWERS_MAX: usize = 64;
+/// The drawers that a seat remembers, and the rotators that a token does. Beyond it, the earliest are forgotten.
+const CALLERS_MAX: usize = 64;
 /// After so many new tokens of a tenant, the creators of those that are gone are forgotten.
 const SWEEP_EVERY: usize = 64;
 
@@ -30,8 +30,8 @@ struct Creator {
     token: String,
     /// None for a token of an earlier release.
     caller: Option<Caller>,
-    /// Who has last rotated it, and so knows its secret.
-    rotator: Option<Caller>,
+    /// Whoever has had a secret of it could have drawn each later one. The latest come first.
+    rotators: Vec<Caller>,
 }
 
 /// Under the seat's number.
@@ -75,13 +75,16 @@ impl Administration {
         let Ok(issuer) = self.issuer() else { return };
         let tenant = home(token);
         let id = token.id.clone();
-        let holder = Some(Caller::of(grant));
+        let holder = Caller::of(grant);
         let note = move |before: Option<Creator>| {
-            Ok(Some(if is_new {
-                Creator { token: id, caller: holder, rotator: None }
-            } else {
-                Creator { token: id, caller: before.and_then(|before| before.caller), rotator: holder }
-            }))
+            let mut made = before.filter(|_| !is_new).unwrap_or(Creator { token: id, caller: None, rotators: Vec::new() });
+            if is_new {
+                made.caller = Some(holder);
+            } else if !made.rotators.contains(&holder) {
+                made.rotators.insert(0, holder);
+                made.rotators.truncate(CALLERS_MAX);
+            }
+            Ok(Some(made))
         };
         if let Err(error) = self.write_document(tenant, &token.id, note).await {
             return tracing::warn!(token = token.id, "the creator of a token is only in the audit log: {error}");
@@ -113,7 +116,7 @@ impl Administration {
             let is_theirs = |caller: &Caller| {
                 caller.is(user) || theirs.iter().any(|own| own.name == caller.name && own.tenant == caller.tenant)
             };
-            let found = others.extract_if(.., |(made, _)| made.caller.iter().chain(&made.rotator).any(is_theirs));
+            let found = others.extract_if(.., |(made, _)| made.caller.iter().chain(&made.rotators).any(is_theirs));
             let found: Vec<_> = found.map(|(_, token)| token).collect();
             if found.is_empty() {
                 break;
@@ -137,7 +140,7 @@ impl Administration {
             callers.push((caller, until_ms));
             callers.retain(|(_, until_ms)| *until_ms > now_ms);
             callers.sort_by_key(|(_, until_ms)| std::cmp::Reverse(*until_ms));
-            callers.truncate(DRAWERS_MAX);
+            callers.truncate(CALLERS_MAX);
             Ok(Some(Drawers { seat: agent.seat.0, removals: agent.removals, callers }))
         };
         self.write_document(agent.tenant, &agent.seat.0.to_string(), add).await

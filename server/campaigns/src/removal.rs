@@ -65,7 +65,8 @@ fn recipients(tenant: TenantId, channel: Channel, row: &Row) -> Vec<CustomerId> 
 
 fn is_theirs(tenant: TenantId, channel: Channel, row: &Row, whose: &Whose) -> bool {
     let is_named = |subject: &String| whose.0.contains(&ids::customer(tenant, subject).0);
-    row.customer.iter().chain(&row.addresses).any(is_named)
+    row.customer_ids(tenant).any(|id| whose.0.contains(&id.0))
+        || row.addresses.iter().any(is_named)
         || row.addresses.iter().any(|address| whose.0.contains(&channel.customer_at(tenant, address).0))
         || !row.addresses.is_empty() && conversations(row).chain(&row.source_conversation).any(|id| whose.1.contains(id))
 }

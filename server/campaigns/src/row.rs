@@ -4,6 +4,8 @@ use super::address::{Channel, normalise};
 use super::error::{Text, shown, text};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use tidegate_identity::internal::Identity;
+use tidegate_model::{CustomerId, TenantId};
 use utoipa::ToSchema;
 
 const ADDRESSES_MAX: usize = 5;
@@ -174,6 +176,12 @@ fn zone_name(written: &str) -> Result<String, Text> {
 }
 
 impl Row {
+    /// The customer ids of its own id: as it is written, and as the number or the address that it may be.
+    pub(crate) fn customer_ids(&self, tenant: TenantId) -> impl Iterator<Item = CustomerId> {
+        let readings = self.customer.iter().flat_map(|own| [Some(Identity::External(own.clone())), Identity::parse(own)]);
+        readings.flatten().map(move |identity| identity.customer_id(tenant))
+    }
+
     pub(crate) fn is_pending(&self) -> bool {
         self.status == Status::Pending
     }

@@ -2,6 +2,7 @@
 
 use super::{POST_TOKEN, Shop, WEI, field, letter, local, text};
 use crate::serve::configured::Site;
+use crate::support::mail::eventually;
 use serde_json::{Value, json};
 
 const LI: &str = "li@customer.example";
@@ -31,6 +32,28 @@ fn blocks_and_erasure_follow_the_sender() {
     assert_eq!(shop.threads(), [["Order\n\nA secret"], ["Order\n\nInnocent"]]);
     change(&shop, "POST", &format!("{wei}/erase"), &json!({ "cancel_contacts": true }));
     assert_eq!(texts(&shop), ["Order\n\nInnocent"]);
+}
+
+#[test]
+fn the_holders_of_a_verified_address_are_not_linked_to_each_other() {
+    let verified = "Authentication-Results: mx.shop.example; spf=pass; dkim=pass; dmarc=pass";
+    let said = ["Order\n\nFrom Ann", "Invoice\n\nFrom Ben"];
+    for erased in [0, 1] {
+        let shop = Shop::open(&local(""));
+        let ann = customer(&shop, WEI);
+        shop.post(&letter(WEI, "a", &[verified], "From Ann"));
+        change(&shop, "PATCH", &ann, &json!({ "emails": [] }));
+        let holders = [ann, customer(&shop, WEI)];
+        shop.post(&letter(WEI, "b", &[verified, "Subject: Invoice"], "From Ben"));
+        for (holder, own) in holders.iter().zip(["From Ann", "From Ben"]) {
+            let read = || change(&shop, "GET", &format!("{holder}/contacts?items=true"), &Value::Null);
+            let page = eventually("the history", || Some(read()).filter(|page| page.to_string().contains(own)));
+            assert_eq!(page["contacts"].as_array().map(Vec::len), Some(1), "{page}");
+        }
+        let answer = change(&shop, "POST", &format!("{}/erase", holders[erased]), &json!({ "linked": true }));
+        assert_eq!(answer["remaining"], json!({}), "{answer}");
+        assert_eq!(texts(&shop), [said[1 - erased]]);
+    }
 }
 
 /// Every text that can still be read.

@@ -288,6 +288,16 @@ async fn two_holders_of_one_thread_each_read_their_own_messages() {
         let page = admin.ok("GET", path, &Value::Null).to_string();
         assert_eq!(["alphasms", "betasms"].map(|word| page.contains(word)), expected, "{path}");
     }
+
+    let thread = text(&admin.ok("POST", "customers/old/erase", &json!({}))["uncertain"][0]);
+    let page = admin.ok("GET", "customers/new/contacts?items=true", &Value::Null).to_string();
+    assert_eq!(["alphasms", "betasms"].map(|word| page.contains(word)), [false, true]);
+    let task = json!({ "account": 1, "customer": NUMBER });
+    assert_eq!(with_header(&node, Site::ADMIN, ("POST", "~/contacts"), "idempotency-key: a", task).status, 201);
+    let erased = admin.ok("POST", &format!("conversations/{thread}/erase"), &json!({ "linked": true }));
+    assert_eq!((&erased["conversations"], &erased["removed"]["customer_records"]), (&json!([thread]), &json!(0)));
+    assert!(accounts(admin, "history?q=alphasms").is_empty());
+    assert_eq!(admin.ok("POST", "customers/new/erase", &json!({}))["removed"]["conversations"], 1);
 }
 
 /// Up to 0.3, every id was derived from the text as it was written. Now that takes a record with this very spelling.
@@ -344,10 +354,15 @@ async fn a_blocked_customers_row_gets_no_text_at_another_number() {
     let (_site, node) = start().await;
     let admin = Admin(&node, Site::ADMIN);
     let (path, add) = campaign(admin);
-    admin.ok("POST", "customers", &json!({ "external_ids": ["blocked"] }));
+    admin.ok(
+        "POST",
+        "customers",
+        &json!({ "external_ids": ["blocked"], "emails": ["bb@example.com"], "phones": ["+12125550160"] }),
+    );
     admin.ok("PUT", "customers/blocked/block", &Value::Null);
-    add(json!({ "addresses": ["+12125550161"], "customer": "blocked" }));
-    add(json!({ "addresses": ["+12125550162"], "customer": "other" }));
+    for (at, customer) in (1..).zip(["blocked", "BB@example.com", "+12125550160", "other"]) {
+        add(json!({ "addresses": [format!("+1212555016{at}")], "customer": customer }));
+    }
     admin.ok("POST", &format!("{path}/start"), &Value::Null);
-    admin.await_results(&path, &["invalid", "sent"]);
+    admin.await_results(&path, &["invalid", "invalid", "invalid", "sent"]);
 }

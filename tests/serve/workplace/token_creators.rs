@@ -19,7 +19,9 @@ fn a_removed_users_desk_tokens_end_and_their_api_tokens_are_named() {
     let made = make(&ada, "crm");
     let indirect = make(&text(&made["token"]), "indirect");
     let rotated = make(Site::ADMIN, "rotated");
-    ok(&node, &ada, "POST", &format!("tokens/{}/rotate", text(&rotated["id"])), json!({}));
+    let rotate =
+        |token: &str| text(&ok(&node, token, "POST", &format!("tokens/{}/rotate", text(&rotated["id"])), json!({}))["token"]);
+    rotate(&rotate(&ada));
     make(Site::ADMIN, "other");
     assert_eq!(opens(&node), [200; 3]);
 

@@ -59,7 +59,7 @@ pub struct Erasure {
     #[serde(skip_serializing_if = "Option::is_none")]
     campaign_rows: Option<usize>,
     /// Conversations that were not erased, because they may be somebody else's too: under a number or address that the customer
-    /// had for only a part of their time, or under the digits of their number at a provider that is not known.
+    /// had for only a part of their time, linked to one of those, or under the digits of their number at a provider that is not known.
     uncertain: Vec<String>,
     /// How many were removed of each kind: `conversations`, `customer_records` and `campaign_rows`.
     removed: BTreeMap<&'static str, usize>,
@@ -346,26 +346,36 @@ impl Request<'_> {
     }
 
     async fn carry_out(self, api: &Api, id: TenantId) -> Result<Erasure, Problem> {
-        let Self { target, form, readings, with_linked, ends_contacts } = self;
+        let Self { target, form, mut readings, with_linked: asks_linked, ends_contacts } = self;
         let node = api.node(id);
-        let senders = sender_ids(api, id, (target, form), with_linked).await;
-        let customer = in_directory(api, id, (target, form), ends_contacts == Some(true)).await?;
-        let cancels = customer.as_ref().is_some_and(|customer| ends_contacts.unwrap_or(customer.is_saved()));
-        let records = customer.as_ref().map(Customer::record_ids).unwrap_or_default();
-        let mut customer_records = records.len();
-        let is_blocked = customer.as_ref().is_some_and(Customer::is_blocked);
+        let mut customer = in_directory(api, id, (target, form), ends_contacts == Some(true)).await?;
         let mut plan = None;
         if let Some(customer) = &customer {
             plan = Some(api.directory(id)?.plan_erasure(customer).await.map_err(to_problem)?);
         }
-        if let (Some(plan), Target::Conversation(text)) = (&mut plan, target) {
-            plan.include(checks::conversation(text)?);
+        // A conversation that may be an earlier holder's goes alone, because it does not name the present one.
+        let alone = match readings[..] {
+            [Whom::Conversation(named)] => plan.take_if(|plan| plan.spares(named)).map(|_| named),
+            _ => None,
+        };
+        if alone.is_some() {
+            customer = None;
+            readings.clear();
         }
+        let shared_rows: Vec<_> = plan.iter().flat_map(ErasurePlan::shared_rows).collect();
+        // The proof of an address that has changed hands links its holders to each other.
+        let follows_links = shared_rows.is_empty() && alone.is_none();
+        let with_linked = asks_linked && follows_links;
+        let senders = if alone.is_some() { Some(Vec::new()) } else { sender_ids(api, id, (target, form), with_linked).await };
+        let cancels =
+            (customer.is_some() || alone.is_some()) && ends_contacts.unwrap_or(customer.as_ref().is_some_and(Customer::is_saved));
+        let records = customer.as_ref().map(Customer::record_ids).unwrap_or_default();
+        let mut customer_records = records.len();
+        let is_blocked = customer.as_ref().is_some_and(Customer::is_blocked);
         if cancels {
             names::keep_reason(api, id, ERASED_REASON).await?;
         }
         // First, so that nothing more is dialled, and because the keys are the way to the customer's other ids.
-        let shared_rows: Vec<_> = plan.iter().flat_map(ErasurePlan::shared_rows).collect();
         let own = senders.iter().flatten().filter(|id| plan.iter().all(|plan| !plan.shares(**id)));
         let mut whose: Vec<_> = own.copied().map(Whom::Customer).collect();
         whose.extend(readings.iter().filter(|_| shared_rows.is_empty()));
@@ -376,7 +386,7 @@ impl Request<'_> {
             api.people().note_removal(id, &shared).await;
         }
         rows.extend(erase_rows(api, id, &whose).await?);
-        let _erased_anyway = store_call_records(api, id, (target, form), plan.as_ref(), cancels).await;
+        let _erased_anyway = store_call_records(api, id, (target, form), plan.as_ref(), cancels && alone.is_none()).await;
         let mut erased = match customer.zip(plan.as_ref()) {
             Some((customer, plan)) => {
                 let directory = api.directory(id)?;
@@ -384,6 +394,10 @@ impl Request<'_> {
                     Err(Error::Erase(EraseError::Unknown)) => None,
                     erased => Some(erased.map_err(to_problem)?),
                 }
+            }
+            None if alone.is_some() => {
+                let conversations = api.directory(id)?.erase_exactly(alone.as_slice(), &[], cancels).await.map_err(to_problem)?;
+                Some(Erased { conversations, left: Vec::new() })
             }
             None => erase_one_of(node, id, readings, with_linked).await?,
         };
@@ -412,7 +426,11 @@ impl Request<'_> {
             let _later = tokio::time::timeout(PURGE_WAIT, tokio::task::spawn_blocking(move || history.purge_erased())).await;
         }
         let (mut others, wrote_in_complete) = wrote_in(api, id, senders, &chats).await;
-        let mut uncertain = plan.map(|plan| plan.uncertain().to_vec()).unwrap_or_default();
+        others.retain(|other| plan.iter().all(|plan| !plan.spares(*other)));
+        let mut uncertain = plan.as_ref().map(|plan| plan.uncertain().to_vec()).unwrap_or_default();
+        if let Some(erased) = erased.as_mut().filter(|_| !follows_links) {
+            uncertain.extend(erased.left.drain(..).filter(|linked| plan.iter().all(|plan| !plan.spares(*linked))));
+        }
         if erased.is_none() && others.is_empty() && uncertain.is_empty() {
             return Err(problem(EraseError::Unknown));
         }

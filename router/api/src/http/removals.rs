@@ -79,7 +79,7 @@ async fn repeat(api: &Api, tenant: TenantId, removal: &Removal) -> Result<(), Pr
             if *cancels {
                 names::keep_reason(api, tenant, ERASED_REASON).await?;
             }
-            api.directory(tenant)?.repeat_erasure(&conversations, records, *cancels).await.map_err(to_problem)
+            api.directory(tenant)?.erase_exactly(&conversations, records, *cancels).await.map(drop).map_err(to_problem)
         }
     }
 }

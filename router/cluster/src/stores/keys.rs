@@ -60,7 +60,6 @@ impl Settling {
 
 const NOT_NOW: PortError = PortError::AskAgain { leader: None };
 
-#[doc(hidden)]
 /// Whose keys an erasure destroys.
 #[derive(Clone, Copy)]
 pub(crate) enum Erasing {
@@ -79,6 +78,7 @@ pub async fn erase_alone(
     cluster.erase_keys(tenant, Erasing::Alone(conversation)).await
 }
 
+#[doc(hidden)]
 impl Cluster {
     /// Resolves once a thread has a key under which this node, leading, may seal.
     pub(crate) async fn settle(&self, need: Need) -> Answer {

@@ -117,6 +117,7 @@ impl Directory<'_> {
                 None => added.push(hash),
             }
         }
+        self.note_predecessors(id, &mut details).await?;
         // Checked first, so that a full directory gains no key.
         self.check_room::<Stored>(usize::from(before.is_none()))?;
         self.check_room::<Pointer>(added.len())?;

@@ -55,13 +55,6 @@ impl ErasurePlan {
         };
         self.0.shared.iter().map(rows)
     }
-
-    /// Takes a conversation although it is uncertain, because a person has named it.
-    pub fn include(&mut self, conversation: ConversationId) {
-        if self.0.uncertain.contains(&conversation) {
-            self.0.conversations.push(conversation);
-        }
-    }
 }
 
 impl Directory<'_> {
@@ -140,22 +133,23 @@ impl Directory<'_> {
         Ok(count)
     }
 
-    /// Erases again what an erasure took. It follows no merge or link, because those of an earlier backup may have been undone.
-    pub async fn repeat_erasure(
+    /// Erases these and follows no merge or link: those of an earlier backup may have been undone. Returns the conversations that had a key.
+    pub async fn erase_exactly(
         &self,
         conversations: &[ConversationId],
         records: &[u64],
         ends_contacts: bool,
-    ) -> Result<(), Error> {
+    ) -> Result<Vec<ConversationId>, Error> {
         if ends_contacts {
             self.cancel_with_tickets(conversations).await?;
         }
+        let mut erased = Vec::new();
         for conversation in conversations {
-            erase_conversation(self.node(), self.tenant, *conversation).await.map_err(Error::Erase)?;
+            erased.extend(erase_conversation(self.node(), self.tenant, *conversation).await.map_err(Error::Erase)?);
             self.node().introduce(self.tenant, *conversation, "");
         }
         self.destroy_all(|| records.iter().map(|id| self.index.record(*id)).collect()).await?;
-        self.erase_records_of(conversations).await.map(drop)
+        self.erase_records_of(conversations).await.map(|_| erased)
     }
 
     pub(super) async fn destroy_all(&self, find: impl Fn() -> Result<Vec<Option<Stored>>, DocumentError>) -> Result<(), Error> {

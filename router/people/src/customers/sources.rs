@@ -240,7 +240,7 @@ impl Directory<'_> {
 
     /// Whose contacts are a customer's, with those that a verified identity links to them.
     pub async fn sources(&self, customer: &Customer) -> Result<Sources, Error> {
-        let Reach { handles, conversations: mut own, periods, .. } = self.reach(customer).await?;
+        let Reach { handles, conversations: mut own, periods, shared, .. } = self.reach(customer).await?;
         let mut customers = Vec::new();
         for handle in handles {
             match handle {
@@ -249,7 +249,9 @@ impl Directory<'_> {
             }
             own.extend(self.conversations(handle).await?.into_iter().take(FOLLOWED_MAX));
         }
-        let mut conversations = [self.linked_to(own.clone()).await?, own].concat();
+        // The proof of an address that has changed hands links its holders to each other.
+        let linked = if shared.is_empty() { self.linked_to(own.clone()).await? } else { Vec::new() };
+        let mut conversations = [linked, own].concat();
         conversations.extend(periods.iter().map(|(conversation, _)| *conversation));
         conversations.sort_unstable();
         conversations.dedup();

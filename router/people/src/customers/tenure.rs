@@ -22,6 +22,15 @@ pub(super) struct Held {
     since_ms: u64,
     /// None while it has it.
     pub(super) until_ms: Option<u64>,
+    /// Until when somebody else had it before. It outlasts their record.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    taken_over_ms: Option<u64>,
+}
+
+impl Held {
+    fn since(identity: &Identity, since_ms: u64) -> Self {
+        Self { identity: identity.clone(), since_ms, until_ms: None, taken_over_ms: None }
+    }
 }
 
 /// When a handle was one customer's, if that is not always.
@@ -44,8 +53,7 @@ pub(super) enum Share {
 impl Details {
     /// Those of a new record. Earlier contacts under its identities are the customer's, so they have always had them.
     pub(super) fn found(self) -> Self {
-        let held =
-            self.identities.iter().map(|identity| Held { identity: identity.clone(), since_ms: 0, until_ms: None }).collect();
+        let held = self.identities.iter().map(|identity| Held::since(identity, 0)).collect();
         Self { held, ..self }
     }
 
@@ -53,11 +61,11 @@ impl Details {
     pub(super) fn follow(&mut self, before: &[Identity], saved_ms: u64, now_ms: u64, corrects: bool) {
         for identity in before.iter().filter(|identity| !self.identities.contains(identity)) {
             let was_held = |held: &mut Held| held.identity == *identity && held.until_ms.is_none();
-            let since_ms = self.held.extract_if(.., was_held).last().map_or(saved_ms, |held| held.since_ms);
-            self.held.extend((!corrects).then(|| Held { identity: identity.clone(), since_ms, until_ms: Some(now_ms) }));
+            let held = self.held.extract_if(.., was_held).last().unwrap_or_else(|| Held::since(identity, saved_ms));
+            self.held.extend((!corrects).then_some(Held { until_ms: Some(now_ms), ..held }));
         }
         let added = self.identities.iter().filter(|identity| !before.contains(identity));
-        self.held.extend(added.map(|identity| Held { identity: identity.clone(), since_ms: now_ms, until_ms: None }));
+        self.held.extend(added.map(|identity| Held::since(identity, now_ms)));
         let mut surplus = self.former().count().saturating_sub(FORMER_MAX);
         self.held.retain(|held| {
             let goes = surplus > 0 && held.until_ms.is_some();
@@ -90,6 +98,18 @@ impl Directory<'_> {
         Ok(holders)
     }
 
+    /// Notes until when others had the identities that a record has.
+    pub(super) async fn note_predecessors(&self, id: u64, details: &mut Details) -> Result<(), Error> {
+        for held in details.held.iter_mut().filter(|held| held.until_ms.is_none()) {
+            let handle = self.handle(&held.identity);
+            for other in self.former_holders(handle).await?.iter().filter(|other| !other.record_ids().contains(&id)) {
+                let ends = self.ended_periods(other, handle).into_iter().map(|period| *period.end());
+                held.taken_over_ms = ends.chain(held.taken_over_ms).max();
+            }
+        }
+        Ok(())
+    }
+
     /// Whether somebody else has had one of a customer's identities.
     pub fn has_predecessor(&self, customer: &Customer) -> Result<bool, Error> {
         let own = customer.record_ids();
@@ -102,8 +122,13 @@ impl Directory<'_> {
     pub(super) async fn tenure(&self, customer: &Customer, handle: Handle) -> Result<Option<Tenure>, Error> {
         let mut others = self.former_holders(handle).await?;
         others.retain(|other| other.records[0].stored.id != customer.records[0].stored.id);
-        let ends: Vec<u64> =
+        let mut ends: Vec<u64> =
             others.iter().flat_map(|other| self.ended_periods(other, handle)).map(|period| *period.end()).collect();
+        // A former holder may have been merged in since, and is then nobody else.
+        let own = self.ended_periods(customer, handle);
+        let held = customer.records.iter().flat_map(|record| &record.details.held);
+        let noted = held.filter(|held| self.handle(&held.identity) == handle).filter_map(|held| held.taken_over_ms);
+        ends.extend(noted.filter(|end| own.iter().all(|period| period.end() != end)));
         let is_present = self.handles(customer).contains(&handle);
         if is_present && ends.is_empty() {
             return Ok(None);
@@ -112,7 +137,7 @@ impl Directory<'_> {
             let start = ends.iter().filter(|end| *end < period.end()).map(|end| end + 1).fold(*period.start(), u64::max);
             start..=*period.end()
         };
-        let own = self.ended_periods(customer, handle).into_iter().chain(is_present.then_some(0..=u64::MAX));
+        let own = own.into_iter().chain(is_present.then_some(0..=u64::MAX));
         let periods: Vec<Period> = own.map(after_others).collect();
         // Whoever is named only by the identity may be its former holder, and a record may have been told of it late.
         let is_doubtful = !customer.is_saved() || ends.is_empty();

@@ -8,7 +8,6 @@ use crate::rules::Effective;
 use crate::settings::Settings;
 use serde_json::json;
 use std::time::Duration;
-use tidegate_channels::ids;
 use tidegate_channels::internal::{Dispatched, NotStarted, OutboundAttempt};
 use tidegate_model::internal::campaign::{AttemptAct, AttemptKey, AttemptResult};
 use tidegate_model::limits::BODY_BYTES_MAX;
@@ -38,8 +37,8 @@ impl Launch {
         let (parts, is_call) = (&tenant.parts, settings.channel == Channel::Voice);
         let account = parts.accounts.find(tenant.id, &settings.account).filter(|account| account.channel == settings.channel);
         let account = account.ok_or_else(not_running)?.id;
-        let is_blocked = |own: &String| tenant.node().is_blocked(tenant.id, ConversationId::NONE, ids::customer(tenant.id, own));
-        if !is_call && row.customer.as_ref().is_some_and(is_blocked) {
+        let is_blocked = |customer| tenant.node().is_blocked(tenant.id, ConversationId::NONE, customer);
+        if !is_call && row.customer_ids(tenant.id).any(is_blocked) {
             return Err(NotStarted::Invalid("The customer is blocked".to_owned()));
         }
         let attempt = OutboundAttempt {
