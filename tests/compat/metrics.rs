@@ -7,6 +7,7 @@
 use super::facts::Facts;
 use crate::serve::talk::{meet, soon};
 use crate::support::node::PATIENCE;
+use crate::support::sip::until;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::fs;
@@ -61,6 +62,7 @@ async fn released_metrics_are_still_exported() {
     fs::write(dir.path().join(file), config).expect("written");
     let token = fs::read_to_string(dir.path().join("admin.token")).expect("the token");
     let node = super::serve(dir.path(), &format!("--config {file}"));
+    until("readiness", || (node.admin_request("GET", "/readyz", token.trim(), "", "").status == 200).then_some(()));
 
     let webhook = json!({"url": url, "types": ["message.from_customer"]}).to_string();
     let created = node.admin_request("POST", "/v1/tenants/1/webhooks", token.trim(), "application/json", &webhook);

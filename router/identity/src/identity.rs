@@ -91,7 +91,15 @@ impl Identity {
         let text = bracketed.unwrap_or(&text);
         let is_scheme = |scheme: &str| ["mailto", "tel", "sms", "whatsapp"].iter().any(|known| scheme.eq_ignore_ascii_case(known));
         let text = text.split_once(':').filter(|(scheme, _)| is_scheme(scheme)).map_or(text, |(_, rest)| rest);
-        Self::email(text).or_else(|_| Self::phone(text, None)).ok()
+        // Without any separator, it may be an id that is padded with zeros.
+        let dialled = || Self::dialled(text).filter(|_| !text.bytes().all(|byte| byte.is_ascii_digit()));
+        Self::email(text).or_else(|_| Self::phone(text, None)).ok().or_else(dialled)
+    }
+
+    /// A valid number that has the international prefix 00 in place of `+`.
+    pub fn dialled(text: &str) -> Option<Self> {
+        let phone = Self::phone(&format!("+{}", text.strip_prefix("00")?), None).ok()?;
+        phonenumber::parse(None, phone.text()).is_ok_and(|number| number.is_valid()).then_some(phone)
     }
 
     /// A tenant's own id. The ids of callers and senders share its namespace, and are recognised.
@@ -199,13 +207,22 @@ mod tests {
 
     #[test]
     fn a_number_or_an_address_is_recognised_in_its_usual_spellings() {
-        for number in ["+12125550131", "tel:+1-212-555-0131", "+1 (212) 555-0131", "whatsapp:+12125550131", " ＋12125550131"] {
+        for number in [
+            "+12125550131",
+            "tel:+1-212-555-0131",
+            "+1 (212) 555-0131",
+            "whatsapp:+12125550131",
+            " ＋12125550131",
+            "001 212 555 0131",
+        ] {
             assert_eq!(Identity::parse(number), Some(Identity::Phone("+12125550131".into())), "{number}");
         }
         for address in ["Nora.Vale@Customer.example", "MAILTO:nora.vale@customer.example", "Nora <NORA.VALE@customer.example>"] {
             assert_eq!(Identity::parse(address), Some(Identity::Email("nora.vale@customer.example".into())), "{address}");
         }
-        assert_eq!(["2125550131", "u-pia", "wechat:o6_bm", "+12"].map(Identity::parse), [None, None, None, None]);
+        for other in ["2125550131", "u-pia", "wechat:o6_bm", "+12", "0012125550131", "0010-0000-4711"] {
+            assert_eq!(Identity::parse(other), None, "{other}");
+        }
     }
 
     #[test]
@@ -213,7 +230,15 @@ mod tests {
         for usual in [
             &["+12125550141", "+1 212 555 0141", "+1-212-555-0141", "+1 (212) 555-0141", "+1 2125550141", "tel:+1-212-555-0141"][..],
             &["+8613800138000", "+86 13800138000", "+86-13800138000", "+86 138 0013 8000"],
-            &["+442079460123", "+44 20 7946 0123", "+44 (0)20 7946 0123", "+44 207 946 0123", "+44 2079 460123", "00442079460123"],
+            &[
+                "+442079460123",
+                "+44 20 7946 0123",
+                "+44 (0)20 7946 0123",
+                "+44 207 946 0123",
+                "+44 2079 460123",
+                "00442079460123",
+                "0044-20-7946-0123",
+            ],
             &["pat.lee@example.com", "Pat.lee@example.com", "Pat.Lee@Example.com", "pat.lee@EXAMPLE.COM", "PAT.LEE@EXAMPLE.COM"],
         ] {
             let identity = Identity::parse(usual[0]).expect("an identity");

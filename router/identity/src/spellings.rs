@@ -10,7 +10,7 @@ const GROUP_MIN: usize = 2;
 
 /// For a number in E.164.
 pub(crate) fn of_number(e164: &str) -> Vec<String> {
-    let mut all = vec![e164.to_owned(), e164.replacen('+', "00", 1)];
+    let mut all = vec![e164.to_owned()];
     let Ok(number) = phonenumber::parse(None, e164) else { return all };
     let official = number.format().mode(Mode::International).to_string();
     let official: Vec<&str> = official.split([' ', '-']).collect();
@@ -27,6 +27,8 @@ pub(crate) fn of_number(e164: &str) -> Vec<String> {
         all.push(format!("{country} ({area}) {local}"));
         all.extend(has_trunk_zero.then(|| format!("{country} (0){area} {local}")));
     }
+    let dialled: Vec<_> = all.iter().map(|text| text.replacen('+', "00", 1)).collect();
+    all.extend(dialled);
     all.push(number.format().mode(Mode::Rfc3966).to_string());
     all
 }

@@ -178,7 +178,10 @@ fn zone_name(written: &str) -> Result<String, Text> {
 impl Row {
     /// The customer ids of its own id: as it is written, and as the number or the address that it may be.
     pub(crate) fn customer_ids(&self, tenant: TenantId) -> impl Iterator<Item = CustomerId> {
-        let readings = self.customer.iter().flat_map(|own| [Some(Identity::External(own.clone())), Identity::parse(own)]);
+        let readings = self
+            .customer
+            .iter()
+            .flat_map(|own| [Some(Identity::External(own.clone())), Identity::parse(own), Identity::dialled(own)]);
         readings.flatten().map(move |identity| identity.customer_id(tenant))
     }
 

@@ -56,6 +56,35 @@ fn the_holders_of_a_verified_address_are_not_linked_to_each_other() {
     }
 }
 
+#[test]
+fn guests_who_verified_an_address_stay_with_its_holder_of_that_time() {
+    let verified = "Authentication-Results: mx.shop.example; spf=pass; dkim=pass; dmarc=pass";
+    let shop = Shop::open(&local(""));
+    let write = |name: &str| {
+        shop.post(&letter(WEI, name, &[verified, &format!("Subject: {name}")], "Mail"));
+        let guest = change(&shop, "POST", "conversations", &json!({ "account": 2, "customer": format!("guest-{name}") }));
+        let path = format!("conversations/{}", text(&guest["conversation"]));
+        change(&shop, "POST", &format!("{path}/messages"), &json!({ "text": format!("Chat of {name}") }));
+        change(&shop, "POST", &format!("{path}/identities"), &json!({ "by": "email", "value": WEI }));
+        path
+    };
+    let ann = customer(&shop, WEI);
+    let anns_chat = write("Ann");
+    change(&shop, "PATCH", &ann, &json!({ "emails": [] }));
+    let ben = customer(&shop, WEI);
+    write("Ben");
+
+    let answer = change(&shop, "POST", &format!("{anns_chat}/erase"), &json!({ "linked": true }));
+    assert_eq!(answer["remaining"], json!({ "uncertain": 3 }), "{answer}");
+    assert_eq!(texts(&shop).len(), 3);
+    change(&shop, "POST", &format!("{ben}/erase"), &json!({}));
+    let read = || change(&shop, "GET", &format!("{ann}/contacts?items=true"), &Value::Null).to_string();
+    let history = eventually("the history", || Some(read()).filter(|page| page.contains("Mail")));
+    assert!(!history.contains("Chat of Ben"), "{history}");
+    change(&shop, "POST", &format!("{ann}/erase"), &json!({ "linked": true }));
+    assert_eq!(texts(&shop), ["Chat of Ben"]);
+}
+
 /// Every text that can still be read.
 fn texts(shop: &Shop) -> Vec<String> {
     let conversations = super::rows(|path| shop.get(path), "conversations", "conversations");

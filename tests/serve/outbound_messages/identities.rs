@@ -300,6 +300,34 @@ async fn two_holders_of_one_thread_each_read_their_own_messages() {
     assert_eq!(admin.ok("POST", "customers/new/erase", &json!({}))["removed"]["conversations"], 1);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_shared_thread_that_is_named_as_a_customer_goes_alone() {
+    let (_site, node) = start().await;
+    let admin = Admin(&node, Site::ADMIN);
+    admin.ok("POST", "customers", &json!({ "phones": [NUMBER], "external_ids": ["old"] }));
+    sms(&node, NUMBER, "alphasms");
+    admin.ok("PATCH", "customers/old", &json!({ "phones": [] }));
+    admin.ok("POST", "customers", &json!({ "phones": [NUMBER], "external_ids": ["new"] }));
+    sms(&node, NUMBER, "betasms");
+    let thread = text(&admin.list("conversations", "conversations")[0]["conversation"]);
+    let erased = admin.ok("POST", &format!("customers/{thread}/erase"), &json!({}));
+    assert_eq!((&erased["conversations"], &erased["removed"]["customer_records"]), (&json!([thread]), &json!(0)));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_number_finds_the_customer_whose_own_id_spells_it_differently() {
+    let (_site, node) = start().await;
+    let admin = Admin(&node, Site::ADMIN);
+    admin.ok("POST", "customers", &json!({ "external_ids": ["+1 212 555 0202"] }));
+    for (written, number, records) in [("+1 212 555 0202", "12125550202", 1), ("0044 20 7946 0213", "442079460213", 0)] {
+        let task = json!({ "account": 1, "customer": written });
+        let key = format!("idempotency-key: {number}");
+        assert_eq!(with_header(&node, Site::ADMIN, ("POST", "~/contacts"), &key, task).status, 201);
+        let removed = admin.ok("POST", &format!("customers/%2B{number}/erase"), &json!({}))["removed"].take();
+        assert_eq!([&removed["conversations"], &removed["customer_records"]], [1, records], "{written}");
+    }
+}
+
 /// Up to 0.3, every id was derived from the text as it was written. Now that takes a record with this very spelling.
 #[tokio::test(flavor = "multi_thread")]
 async fn ids_that_were_derived_from_another_spelling_are_erased_too() {
@@ -360,9 +388,9 @@ async fn a_blocked_customers_row_gets_no_text_at_another_number() {
         &json!({ "external_ids": ["blocked"], "emails": ["bb@example.com"], "phones": ["+12125550160"] }),
     );
     admin.ok("PUT", "customers/blocked/block", &Value::Null);
-    for (at, customer) in (1..).zip(["blocked", "BB@example.com", "+12125550160", "other"]) {
+    for (at, customer) in (1..).zip(["blocked", "BB@example.com", "+12125550160", "0012125550160", "other"]) {
         add(json!({ "addresses": [format!("+1212555016{at}")], "customer": customer }));
     }
     admin.ok("POST", &format!("{path}/start"), &Value::Null);
-    admin.await_results(&path, &["invalid", "invalid", "invalid", "sent"]);
+    admin.await_results(&path, &["invalid", "invalid", "invalid", "invalid", "sent"]);
 }

@@ -198,6 +198,16 @@ async fn sender_ids(
     Some(ids)
 }
 
+/// Whether links from the customer's conversations may lead to another holder of an address.
+async fn has_doubtful_links(api: &Api, tenant: TenantId, path: (Target<'_>, Option<customers::Form>)) -> Result<bool, Problem> {
+    let Ok(directory) = api.directory(tenant) else { return Ok(false) };
+    let mut is_doubtful = false;
+    for customer in meant(api, tenant, path).await? {
+        is_doubtful |= directory.sources(&customer).await.map_err(to_problem)?.has_doubtful_links();
+    }
+    Ok(is_doubtful)
+}
+
 /// The conversations that still hold e-mail of these senders or an answer to these chats, and whether that is all of them.
 async fn wrote_in(
     api: &Api,
@@ -354,17 +364,16 @@ impl Request<'_> {
             plan = Some(api.directory(id)?.plan_erasure(customer).await.map_err(to_problem)?);
         }
         // A conversation that may be an earlier holder's goes alone, because it does not name the present one.
-        let alone = match readings[..] {
-            [Whom::Conversation(named)] => plan.take_if(|plan| plan.spares(named)).map(|_| named),
-            _ => None,
-        };
+        let (Target::Conversation(text) | Target::Customer(text)) = target;
+        let named = checks::conversation(text).ok().filter(|_| form != Some(customers::Form::Own));
+        let alone = named.filter(|named| plan.take_if(|plan| plan.spares(*named)).is_some());
         if alone.is_some() {
             customer = None;
             readings.clear();
         }
         let shared_rows: Vec<_> = plan.iter().flat_map(ErasurePlan::shared_rows).collect();
         // The proof of an address that has changed hands links its holders to each other.
-        let follows_links = shared_rows.is_empty() && alone.is_none();
+        let follows_links = shared_rows.is_empty() && alone.is_none() && !has_doubtful_links(api, id, (target, form)).await?;
         let with_linked = asks_linked && follows_links;
         let senders = if alone.is_some() { Some(Vec::new()) } else { sender_ids(api, id, (target, form), with_linked).await };
         let cancels =

@@ -263,12 +263,35 @@ impl Directory<'_> {
     pub async fn find_written(&self, text: &str) -> Result<Option<Customer>, Error> {
         let literal = Identity::own(text);
         let exact = self.find(&literal).await?;
-        let Some(identity) = Identity::parse(text).filter(|identity| *identity != literal) else { return Ok(exact) };
+        let Some(identity) = Identity::parse(text) else { return Ok(exact) };
+        if exact.as_ref().is_some_and(Customer::is_saved) {
+            return Ok(exact);
+        }
+        if let Some(saved) = self.saved_by_other_spelling(&identity).await? {
+            return Ok(Some(saved));
+        }
+        if identity == literal {
+            return Ok(exact);
+        }
         match (self.find(&identity).await?, exact) {
-            (_, Some(saved)) if saved.is_saved() => Ok(Some(saved)),
             (Some(customer), Some(_)) => Ok(Some(Customer { as_written: Some(self.handle(&literal)), ..customer })),
             (customer, exact) => Ok(customer.or(exact)),
         }
+    }
+
+    /// The record whose own id is a spelling of a number or an address that no record has, or has had.
+    async fn saved_by_other_spelling(&self, identity: &Identity) -> Result<Option<Customer>, Error> {
+        let handle = self.handle(identity);
+        if self.index.record_of(handle)?.is_some() || !self.index.former_holders(&self.index.hash(handle))?.is_empty() {
+            return Ok(None);
+        }
+        for spelling in identity.spellings() {
+            let own = self.handle(&Identity::External(spelling.clone()));
+            if let Some(record) = self.index.record_of(own)?.filter(|_| Identity::parse(&spelling).is_some()) {
+                return Ok(Some(Customer { as_written: Some(handle), ..self.open(record, Some(own)).await? }));
+            }
+        }
+        Ok(None)
     }
 
     /// The saved customer of a conversation whose customer id is known. Without one, it reads no key.

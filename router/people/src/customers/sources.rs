@@ -59,9 +59,15 @@ pub struct Sources {
     customers: Vec<CustomerId>,
     conversations: Vec<ConversationId>,
     periods: Vec<(ConversationId, Vec<Period>)>,
+    has_doubtful_links: bool,
 }
 
 impl Sources {
+    /// Whether links were left out, because they may lead to another holder of an address.
+    pub fn has_doubtful_links(&self) -> bool {
+        self.has_doubtful_links
+    }
+
     /// The customer ids and the conversations to search.
     pub fn ids(&self) -> (Vec<CustomerId>, Vec<ConversationId>) {
         (self.customers.clone(), self.conversations.clone())
@@ -250,12 +256,13 @@ impl Directory<'_> {
             own.extend(self.conversations(handle).await?.into_iter().take(FOLLOWED_MAX));
         }
         // The proof of an address that has changed hands links its holders to each other.
-        let linked = if shared.is_empty() { self.linked_to(own.clone()).await? } else { Vec::new() };
+        let has_doubtful_links = !shared.is_empty() || self.links_join_holders(own.clone()).await?;
+        let linked = if has_doubtful_links { Vec::new() } else { self.linked_to(own.clone()).await? };
         let mut conversations = [linked, own].concat();
         conversations.extend(periods.iter().map(|(conversation, _)| *conversation));
         conversations.sort_unstable();
         conversations.dedup();
-        Ok(Sources { customers, conversations, periods })
+        Ok(Sources { customers, conversations, periods, has_doubtful_links })
     }
 
     /// The conversations that a verified identity links to these.

@@ -4,10 +4,12 @@ use super::index::Handle;
 use super::{Customer, Details, Directory};
 use crate::error::Error;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use tidegate_identity::internal::Identity;
 use tidegate_model::output::Item;
 use tidegate_model::{ConversationId, CustomerId};
+use tidegate_store::internal::customer_of;
 
 /// The latest identities that a record remembers having had.
 const FORMER_MAX: usize = 32;
@@ -161,6 +163,42 @@ impl Directory<'_> {
             0 if times.iter().all(|at_ms| *at_ms >= tenure.doubtful_before_ms) => Share::Nothing,
             _ => Share::Uncertain,
         })
+    }
+
+    /// Whether the links of these conversations reach across a time at which one of the linked addresses changed hands. The proof of
+    /// an address is the same for all its holders.
+    pub(super) async fn links_join_holders(&self, conversations: Vec<ConversationId>) -> Result<bool, Error> {
+        let linked = self.linked_to(conversations).await?;
+        if linked.is_empty() {
+            return Ok(false);
+        }
+        let all: BTreeSet<_> = self.linked_to(linked.clone()).await?.into_iter().chain(linked).collect();
+        let threads = all.clone();
+        let ids = self.with_keys(move |keys, tenant| {
+            threads.into_iter().map(|thread| customer_of(keys, tenant, thread)).collect::<Result<BTreeSet<_>, _>>()
+        });
+        let mut ends = BTreeSet::new();
+        for handle in ids.await?.into_iter().flatten().filter(|id| !id.is_none()).map(Handle::Customer) {
+            for holder in self.former_holders(handle).await? {
+                ends.extend(self.ended_periods(&holder, handle).iter().map(|period| *period.end()));
+            }
+            if let Some(record) = self.index.record_of(handle)? {
+                let holder = self.open(record, None).await?;
+                let held = holder.records.iter().flat_map(|record| &record.details.held);
+                ends.extend(held.filter(|held| self.handle(&held.identity) == handle).filter_map(|held| held.taken_over_ms));
+            }
+        }
+        for end in ends {
+            let before = Tenure { periods: vec![0..=end], has_other_holder: true, doubtful_before_ms: 0 };
+            let mut shares = Vec::new();
+            for conversation in &all {
+                shares.push(self.share_of(*conversation, &before).await?);
+            }
+            if ![Share::Whole, Share::Nothing].iter().any(|side| shares.iter().all(|share| share == side)) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// The customer who had this customer id for all of a conversation, and has it no more.
