@@ -1,6 +1,7 @@
 //! A tool's arguments: their types, and how a customer's answer or a model's value becomes one.
 
-use super::text::{Language, ToolText, bare, narrow, one_line, yes_or_no};
+use super::consent::yes_or_no;
+use super::text::{Language, ToolText, bare, narrow, one_line};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

@@ -1,12 +1,14 @@
 //! What AI agents and desks do with a tool, on any node: read, propose a write, and learn what came of it.
 
-use super::back_end::{self, Context, Failure, Purpose};
+use super::back_end::{self, Context, Failure, Purpose, unusable};
+use super::consent::action_names;
 use super::ledger::{Request, Response};
+use super::question::{Question, is_mailed};
 use super::row::{Row, ToolCallReason as Reason, ToolCallState as State};
 use super::settings::ToolWrite;
-use super::step::{Answer, Step, answer, is_mailed, message_of, steps};
-use super::text::{Language, ToolAmount, Values, comparable, fill};
-use super::tool::{Tool, member};
+use super::step::{Step, message_of, steps};
+use super::text::{Language, Values, comparable, fill};
+use super::tool::Tool;
 use super::transcript::Transcript;
 use super::{Tools, count, digest};
 use serde_json::{Map, Value, json};
@@ -155,25 +157,28 @@ impl Tools {
         started
     }
 
-    /// The write that the customer's message `n` confirms or declines. Such a message needs no other reply.
+    /// The write that the customer's message `n` confirms, declines or leaves unclear. Such a message needs no other reply.
     /// For any other message it first waits until the customer has been told how the last question ended.
     pub async fn answered_by(&self, tenant: TenantId, conversation: ConversationId, n: u32) -> Result<Option<String>, ToolError> {
         if !self.has_writes(tenant) {
             return Ok(None);
         }
         let items = self.transcript(tenant, conversation).read(0).await?;
-        let is_answered =
-            |(at, step): &(u32, Step)| matches!(answer(&items, *at, step), Some(Answer::Yes(by) | Answer::No(by)) if by == n);
-        let answered = steps(&items).rfind(is_answered).map(|(_, step)| step.call);
-        let ended = steps(&items).rfind(|(at, step)| answer(&items, *at, step).is_some());
-        if let Some((at, step)) = ended.filter(|_| answered.is_none()) {
-            self.outcome(tenant, conversation, (step.call.as_str(), at), QUESTION_WITHIN).await;
+        if let Some(question) = Question::all(&items).rfind(|question| question.takes(n)) {
+            return Ok(Some(question.call));
         }
-        Ok(answered)
+        let replied = Question::all(&items).rev().find_map(|question| {
+            let after = if question.answer.is_some() { question.proposal_n } else { *question.unclear.first()? };
+            Some((question.call, after))
+        });
+        if let Some((call, after)) = replied {
+            self.outcome(tenant, conversation, (call.as_str(), after), QUESTION_WITHIN).await;
+        }
+        Ok(None)
     }
 
     /// Waits for the first state after message `n` that the customer has been told of: an end, or a wait for a person.
-    /// It comes with the listed fields of the result.
+    /// It comes with the listed fields of the result. After an unclear message it is `Proposed`, once the question is repeated.
     pub async fn outcome(
         &self,
         tenant: TenantId,
@@ -182,11 +187,14 @@ impl Tools {
         within: Duration,
     ) -> Option<(State, Values)> {
         let told = |items: &[TranscriptItem]| {
+            if let Some(question) = Question::all(items).rfind(|question| question.unclear.contains(&n)) {
+                return (!question.must_be_repeated()).then(|| (State::Proposed, Values::new()));
+            }
             steps(items)
-                .find(|(at, step)| step.call == call && message_of(items, *at).is_some())
+                .find(|(at, step)| *at > n && step.call == call && !step.is_repeat && message_of(items, *at).is_some())
                 .map(|(_, step)| (step.state, step.fields))
         };
-        self.transcript(tenant, conversation).wait_for(n, within, told).await.ok()?
+        self.transcript(tenant, conversation).wait_for(0, within, told).await.ok()?
     }
 
     async fn try_start(self: &Arc<Self>, call: &Call) -> Result<Started, ToolError> {
@@ -230,7 +238,7 @@ impl Tools {
         }
         match &tool.settings.write {
             None => admitted.read().await,
-            Some(_) if has_open_question(&items) => Err(ToolError::QuestionOpen),
+            Some(_) if Question::all(&items).any(|question| question.answer.is_none()) => Err(ToolError::QuestionOpen),
             Some(write) => admitted.propose(write).await,
         }
     }
@@ -268,8 +276,8 @@ impl Admitted {
     }
 
     async fn fail(&self, failure: Failure) -> Result<Started, ToolError> {
-        if let Failure::Refused(sentence) = failure {
-            return self.end(State::Failed, Reason::Refused, sentence).await;
+        if failure.is_refusal() {
+            return self.end(State::Failed, Reason::Refused, failure.sentence()).await;
         }
         self.tools.report(self.transcript.tenant, &self.tool, &failure);
         self.end(State::Failed, Reason::Unavailable, None).await
@@ -310,7 +318,8 @@ impl Admitted {
             Ok(row) => row,
             Err(failure) => return self.fail(failure).await,
         };
-        let proposal_n = self.log(Step { confirm_s: Some(write.confirm_s), ..self.step.clone() }).await?;
+        let names = action_names(&self.tool.settings);
+        let proposal_n = self.log(Step { confirm_s: Some(write.confirm_s), names, ..self.step.clone() }).await?;
         match self.tools.at_leader(self.transcript.tenant, &Request::Open(Box::new(Row { proposal_n, ..row }))).await {
             Some(Response::Opened) => {}
             Some(Response::NotOpened(reason)) => return self.end(State::Cancelled, reason, None).await,
@@ -321,13 +330,7 @@ impl Admitted {
 
     fn row(&self, write: &ToolWrite, quote: &Value) -> Result<Row, Failure> {
         let (step, tenant, now_ms) = (&self.step, self.transcript.tenant.0, wall_ms());
-        let amount = write.amount.as_ref().map(|money| {
-            let is_in_currency = quote["currency"].as_str().is_none_or(|theirs| theirs.eq_ignore_ascii_case(&money.currency));
-            let minor = member(quote, &money.field).and_then(Value::as_u64).filter(|_| is_in_currency);
-            let amount = minor.map(|minor| ToolAmount { minor, currency: money.currency.clone(), decimals: money.decimals });
-            amount.ok_or_else(|| unusable("lacks the amount as a whole number of minor units, or is in another currency"))
-        });
-        let amount = amount.transpose()?;
+        let amount = self.tool.quoted_amount(quote)?;
         let values = |language| self.tool.values(&step.arguments, &step.fields, amount.as_ref(), language);
         fill(write.confirm.get(self.language), &values(self.language))
             .ok_or_else(|| unusable("lacks a field that `confirm` shows"))?;
@@ -355,15 +358,6 @@ impl Admitted {
             ..Row::default()
         })
     }
-}
-
-fn unusable(why: &str) -> Failure {
-    Failure::Unknown(format!("the result {why}"))
-}
-
-fn has_open_question(items: &[TranscriptItem]) -> bool {
-    steps(items)
-        .any(|(n, step)| step.state == State::Proposed && message_of(items, n).is_some() && answer(items, n, &step).is_none())
 }
 
 /// Several messages count, because an order number has no language.

@@ -2,14 +2,17 @@
 //!
 //! A new leader's driver begins at the stored state, and skips what the transcript already shows.
 
-use super::back_end::{self, Context, Failure, Purpose};
+use super::back_end::{self, Context, Failure, Purpose, unusable};
+use super::evidence::Sent;
 use super::ledger::{Decide, Ledger};
+use super::question::{Answer, Question};
 use super::row::{Row, ToolCallReason as Reason, ToolCallState as State};
-use super::step::{Answer, Step, answer, message_of, steps};
+use super::step::{Step, message_of, steps};
 use super::text::{Values, fill};
 use super::tool::Tool;
 use super::transcript::Transcript;
 use super::{Tools, count};
+use serde_json::Value;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::port::{Ingress as _, PortError, TranscriptItem};
@@ -26,6 +29,8 @@ const REPEAT_WITHIN_MS: u64 = 3_600_000;
 const GONE_AFTER: Duration = Duration::from_secs(900);
 /// A tenant that has just moved here gets its rows a moment before its tools.
 const TOOLS_WITHIN: Duration = Duration::from_secs(5);
+const ASK_AGAIN: [&str; 2] =
+    ["Nothing has been changed yet. Please reply \"Confirm\" or \"No\".", "尚未办理，请回复“确认”或“不用了”。"];
 
 pub(super) struct Driver {
     tools: Arc<Tools>,
@@ -208,13 +213,36 @@ impl Driver {
 
     async fn await_answer(&mut self, proposal: &Step) {
         let n = self.row.proposal_n;
-        let answered = self.transcript.wait_for(n, self.time_left(), |items| answer(items, n, proposal)).await;
-        match answered {
-            Ok(Some(Answer::Yes(_))) => self.confirm().await,
-            Ok(Some(Answer::No(_) | Answer::Other)) => self.enter(State::Declined, None).await,
-            Ok(Some(Answer::Over) | None) => self.enter(State::Expired, None).await,
+        let is_due = |question: &Question| question.answer.is_some() || question.must_be_repeated();
+        let due = self.transcript.wait_for(n, self.time_left(), |items| Question::of(items, n, proposal).filter(is_due)).await;
+        match due.map(|question| question.map(|question| (question.answer, question.repeat_n))) {
+            Ok(Some((Some(Answer::Yes(_)), _))) => self.confirm().await,
+            Ok(Some((Some(Answer::No(_) | Answer::Other), _))) => self.enter(State::Declined, None).await,
+            Ok(Some((None, repeat_n))) if !self.time_left().is_zero() => {
+                if self.ask_again(proposal, repeat_n).await.is_err() {
+                    sleep(PAUSE).await;
+                }
+            }
+            Ok(_) => self.enter(State::Expired, None).await,
             Err(_) => sleep(PAUSE).await,
         }
+    }
+
+    /// `repeat_n` is the step that an earlier attempt has logged. The row stays as it is.
+    async fn ask_again(&self, proposal: &Step, repeat_n: Option<u32>) -> Result<(), PortError> {
+        let row = &self.row;
+        // The next turn of the loop ends a call whose conversation was erased meanwhile.
+        if self.transcript.page(row.proposal_n.saturating_sub(1), 1).await?.first().is_some_and(TranscriptItem::is_erased) {
+            return Ok(());
+        }
+        let question = self.own_text(proposal, proposal).await.unwrap_or_else(|| self.title(proposal));
+        let step = Step { is_repeat: true, confirm_s: proposal.confirm_s, ..self.step() }.summarised(&row.title);
+        let n = match repeat_n {
+            Some(n) => n,
+            None => self.transcript.log(row.account, &step).await?,
+        };
+        let text = format!("{}\n{question}", row.language.pick(ASK_AGAIN[0], ASK_AGAIN[1]));
+        self.transcript.ask(row.account, &row.id, n, &text, row.language).await.map(drop)
     }
 
     async fn confirm(&mut self) {
@@ -292,13 +320,10 @@ impl Driver {
             sleep(Duration::from_secs(pause_s)).await;
             count(&self.tools.counters.requests);
             match back_end::call(&tool, &context, &proposal.arguments).await {
-                Ok(result) => {
-                    self.fields = tool.fields(&result, row.language).unwrap_or_default();
-                    return Ok(());
-                }
+                Ok(result) => return self.take_result(&tool, &proposal, &result),
                 // The refusal of a repeat may mean "already refunded".
-                Err(Failure::Refused(sentence)) => {
-                    self.refusal = sentence.filter(|_| self.is_unsent);
+                Err(failure) if failure.is_refusal() => {
+                    self.refusal = failure.sentence().filter(|_| self.is_unsent);
                     return Err(Reason::Refused);
                 }
                 Err(failure) => {
@@ -308,5 +333,18 @@ impl Driver {
             }
         }
         Err(Reason::Unavailable)
+    }
+
+    /// A result without evidence of success is not asked for again: the same key would get the same answer.
+    fn take_result(&mut self, tool: &Tool, proposal: &Step, result: &Value) -> Result<(), Reason> {
+        let language = self.row.language;
+        let sent = Sent { settings: &tool.settings, arguments: &proposal.arguments, quoted: &proposal.fields, language };
+        if let Err(why) = sent.check(result) {
+            self.tools.report(self.ledger.tenant, tool, &unusable(&why));
+            self.is_unsent = false;
+            return Err(Reason::Unavailable);
+        }
+        self.fields = tool.fields(result, language).unwrap_or_default();
+        Ok(())
     }
 }

@@ -15,9 +15,12 @@
 mod argument;
 mod back_end;
 mod calls;
+mod consent;
 mod driver;
+mod evidence;
 mod ledger;
 mod mcp;
+mod question;
 mod routes;
 mod row;
 mod settings;
@@ -26,6 +29,7 @@ mod text;
 mod tool;
 mod tools;
 mod transcript;
+mod trial;
 
 use internal::{Call, Language, Started, ToolArgument, ToolCallState, ToolError, ToolText, Tools};
 use tools::{count, digest};
@@ -34,11 +38,11 @@ use tools::{count, digest};
 #[doc(hidden)]
 pub mod internal {
     pub use crate::argument::{ToolArgument, ToolArgumentType};
-    pub use crate::back_end::test as test_tool;
     pub use crate::calls::{Call, Started, ToolError};
     pub use crate::row::ToolCallState;
     pub use crate::settings::ToolSettings;
     pub use crate::text::{Language, ToolText};
     pub use crate::tool::Tool;
     pub use crate::tools::{FileTools, Tools};
+    pub use crate::trial::test as test_tool;
 }

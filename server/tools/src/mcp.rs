@@ -2,7 +2,8 @@
 //!
 //! Each call has a session of its own, so a server keeps nothing of one customer for the next.
 
-use super::back_end::{Context, Failure, Purpose, RESPONSE_BYTES_MAX, fetch, signed};
+use super::back_end::{Context, Failure, Purpose, RESPONSE_BYTES_MAX, TEXT, fetch, late, object_in, open, unwrapped};
+use super::text::one_line;
 use super::tool::Tool;
 use futures_util::StreamExt as _;
 use futures_util::stream::BoxStream;
@@ -60,14 +61,34 @@ pub(super) async fn call(
         Ok(Err(_)) => return Err(Failure::Unknown("the MCP server gave no result".into())),
         Err(_) => return Err(Failure::Unknown(late(tool))),
     };
-    let text = json!(result.content)[0]["text"].as_str().unwrap_or_default().to_owned();
-    let value = result.structured_content.or_else(|| serde_json::from_str::<Value>(&text).ok()).filter(Value::is_object);
-    match value.unwrap_or_else(|| json!({ "text": text })) {
-        value if result.is_error != Some(true) || value["refused"].is_string() => Ok(value),
-        // Servers report a crash in the same way as a refusal, and a crash may follow the commit.
-        _ if context.purpose == Purpose::Write => Err(Failure::Unknown("the MCP tool reported an error".into())),
-        _ => Err(Failure::Refused(None)),
+    let content = json!(result.content);
+    let text = content.as_array().into_iter().flatten().find_map(|block| block["text"].as_str());
+    let as_object = |value: Value| if value.is_object() { value } else { json!({ "result": value }) };
+    let structured = result.structured_content.map(as_object).or_else(|| object_in(text?));
+    let is_structured = structured.is_some();
+    let mut value = unwrapped(structured.unwrap_or_else(|| json!({})));
+    let plain = text.filter(|text| !is_structured || tool.lists(TEXT) && object_in(text).is_none());
+    if let Some((members, text)) = value.as_object_mut().zip(plain) {
+        members.entry(TEXT).or_insert_with(|| text.into());
     }
+    if result.is_error == Some(true) && value["refused"].as_str().is_none_or(|sentence| sentence.trim().is_empty()) {
+        // Servers report a crash in the same way as a refusal, and a crash may follow the commit.
+        return Err(match context.purpose {
+            Purpose::Write => Failure::Unknown("the MCP tool reported an error".into()),
+            _ => Failure::Rejected(format!("the MCP tool reported the error \"{}\"", cause(&one_line(text.unwrap_or_default())))),
+        });
+    }
+    if value == json!({ "result": null }) && timeout_at(deadline, returns_nothing(&session, name)).await == Ok(true) {
+        return Ok(json!({}));
+    }
+    Ok(value)
+}
+
+/// A tool that never returns a value has succeeded with its null. From any other, null may mean "not found".
+async fn returns_nothing(session: &RunningService<RoleClient, ()>, name: &str) -> bool {
+    let listed = session.peer().list_all_tools().await.unwrap_or_default();
+    let schema = listed.iter().find(|one| one.name == name).and_then(|one| one.output_schema.as_deref());
+    schema.and_then(|schema| schema.get("properties")).is_some_and(|properties| properties["result"]["type"] == "null")
 }
 
 /// Compares the server's tools of these names with the declared arguments.
@@ -92,10 +113,6 @@ pub(super) async fn test(tool: &Arc<Tool>, names: &[&str]) -> Result<String, Str
         }
     }
     Ok(format!("the server has {}, with these arguments", names.join(" and ")))
-}
-
-fn late(tool: &Tool) -> String {
-    format!("no answer within {} s", tool.settings.timeout_s)
 }
 
 /// Without the names of Rust types that `rmcp` puts in front of a transport's error.
@@ -124,8 +141,7 @@ fn with_headers(head: Builder, session: Option<&str>, headers: Headers) -> Build
 impl Carrier {
     async fn post(&self, head: Builder, message: ClientJsonRpcMessage) -> io::Result<Posted> {
         let head = head.header(ACCEPT, "application/json, text/event-stream");
-        let request = signed(&self.tool, head, serde_json::to_string(&message)?).map_err(io::Error::other)?;
-        let (head, body) = self.tool.client.open(request).await.map_err(io::Error::other)?.into_parts();
+        let (head, body) = open(&self.tool, head, serde_json::to_string(&message)?).await.map_err(io::Error::other)?.into_parts();
         let header = |name: &str| head.headers.get(name)?.to_str().ok().map(str::to_owned);
         let (status, session) = (head.status, header(SESSION));
         if matches!(status, StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) {

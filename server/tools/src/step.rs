@@ -1,11 +1,10 @@
-//! [`Step`]: what a transcript records of a call. Also what the customer is told, and which message answers a question.
+//! [`Step`]: what a transcript records of a call. Also what the customer is told.
 
 use super::row::{ToolCallReason as Reason, ToolCallState as State};
-use super::text::{Language, ToolText, Values, bare, yes_or_no};
+use super::text::{Language, ToolText, Values};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
-use tidegate_channels::internal::{ChatNote, VerifiedCustomer, verified_customer};
-use tidegate_model::Millis;
+use tidegate_channels::internal::VerifiedCustomer;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
@@ -38,18 +37,12 @@ pub(super) struct Step {
     /// Whether earlier replies went out by e-mail, so that a "yes" may be an answer to one of them.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) follows_mail: bool,
-}
-
-/// What ends a question.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Answer {
-    /// With the number of the customer's message.
-    Yes(u32),
-    No(u32),
-    /// The customer has sent something else.
-    Other,
-    /// No answer counts any more.
-    Over,
+    /// What a yes may repeat: the names of the action.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) names: Vec<String>,
+    /// Whether it asks the question of an earlier proposal once more.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_repeat: bool,
 }
 
 impl Step {
@@ -60,6 +53,7 @@ impl Step {
     /// With the line that staff see.
     pub(super) fn summarised(self, title: &ToolText) -> Self {
         let (en, zh) = match (self.state, self.reason) {
+            (State::Proposed, _) if self.is_repeat => ("the customer is asked once more", "已再次请客户确认"),
             (State::Proposed, _) => ("proposed", "已发起"),
             (State::Confirmed, _) => ("confirmed by the customer", "客户已确认"),
             (State::AwaitingApproval, _) => ("confirmed by the customer, and waits for approval", "客户已确认，等待审批"),
@@ -121,101 +115,4 @@ pub(super) fn steps(items: &[TranscriptItem]) -> impl DoubleEndedIterator<Item =
 /// The message that tells the customer of the step with this number.
 pub(super) fn message_of(items: &[TranscriptItem], step_n: u32) -> Option<&TranscriptItem> {
     items.iter().find(|item| matches!(item.item, Item::Explained { of, .. } if of == step_n))
-}
-
-/// None until the proposal's question is asked and has ended. It reads only the transcript, so every node and every replay agree.
-pub(super) fn answer(items: &[TranscriptItem], proposal_n: u32, proposal: &Step) -> Option<Answer> {
-    let question = message_of(items, proposal_n)?;
-    let deadline = question.at + Millis::from_secs(proposal.confirm_s?.into());
-    let (mut is_late, mut is_interrupted) = (false, proposal.follows_mail);
-    for item in items.iter().filter(|item| item.n > question.n) {
-        match item.item {
-            _ if item.at > deadline => return Some(Answer::Over),
-            Item::Ended { .. } => return Some(Answer::Over),
-            Item::Undelivered { n, .. } if n == question.n => return Some(Answer::Over),
-            Item::Annotated { .. }
-                if Step::of(item).is_some_and(|step| step.call == proposal.call && step.state != State::Proposed) =>
-            {
-                return Some(Answer::Over);
-            }
-            // Somebody else has joined the conversation.
-            Item::Annotated { .. }
-                if verified_customer(std::slice::from_ref(item))
-                    .is_some_and(|new| proposal.customer.as_ref().is_none_or(|own| own.id != new.id)) =>
-            {
-                return Some(Answer::Over);
-            }
-            // The button of an earlier question has the same label.
-            Item::InReplyTo { n } if n != question.n => return Some(Answer::Other),
-            Item::InReplyTo { .. } => is_interrupted = false,
-            Item::PeakOffer { .. } => is_interrupted = true,
-            Item::Late { .. } => is_late = true,
-            // It was written before something that stands above it.
-            Item::FromCustomer | Item::FileFromCustomer if is_late => is_late = false,
-            Item::FileFromCustomer => return Some(Answer::Other),
-            Item::FromCustomer => return Some(read_answer(item, is_interrupted)),
-            other => is_interrupted |= other.is_for_customer() || is_mailed(item),
-        }
-    }
-    None
-}
-
-/// Whether an item says that a chat's replies go out by e-mail.
-pub(super) fn is_mailed(item: &TranscriptItem) -> bool {
-    matches!(ChatNote::read(item), Some(ChatNote::Sending { .. }))
-}
-
-/// After another message to the customer, a "yes" or a "1" may answer that one. Only the button's own word confirms then.
-fn read_answer(message: &TranscriptItem, is_interrupted: bool) -> Answer {
-    let text = bare(&String::from_utf8_lossy(&message.body));
-    let is_button = [Language::En, Language::Zh].into_iter().any(|language| bare(buttons(language)[0]) == text);
-    match (text.as_str(), yes_or_no(&text)) {
-        _ if is_interrupted && !is_button => Answer::Other,
-        ("1", _) | (_, Some(true)) => Answer::Yes(message.n),
-        ("2", _) | (_, Some(false)) => Answer::No(message.n),
-        _ => Answer::Other,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use tidegate_model::output::About;
-    use tidegate_model::{SeatId, Timestamp};
-
-    /// The proposal is item 1, and lasts three seconds. Items come a second apart.
-    fn answer_to(after: &[(Item, &str)]) -> Option<Answer> {
-        let item = |(n, (item, body)): (u32, &(Item, &str))| TranscriptItem {
-            n,
-            at: Timestamp(u64::from(n) * 1_000),
-            item: *item,
-            body: body.as_bytes().into(),
-        };
-        answer(&(2..).zip(after).map(item).collect::<Vec<_>>(), 1, &Step { confirm_s: Some(3), ..Step::default() })
-    }
-
-    #[test]
-    fn only_a_plain_yes_in_the_next_message_confirms() {
-        let (question, agent) =
-            ((Item::Explained { of: 1, about: About::Answer }, ""), (Item::FromSeat { seat: SeatId(1) }, "Wei?"));
-        let customer = |text: &'static str| (Item::FromCustomer, text);
-        for text in ["Confirm", " Yes, please! ", "ＹＥＳ", "确认。", "1"] {
-            assert_eq!(answer_to(&[question, customer(text)]), Some(Answer::Yes(3)), "{text}");
-        }
-        for text in ["yes?", "> yes", "\"yes\"", "「确认」", "yes but A2", "yes\nno", "不确认", "ok", ""] {
-            assert_eq!(answer_to(&[question, customer(text), customer("yes")]), Some(Answer::Other), "{text}");
-        }
-        assert_eq!(answer_to(&[question, customer("不用了")]), Some(Answer::No(3)));
-        assert_eq!(answer_to(&[question, (Item::InReplyTo { n: 2 }, ""), customer("Confirm")]), Some(Answer::Yes(4)));
-        assert_eq!(answer_to(&[question, (Item::InReplyTo { n: 1 }, ""), customer("Confirm")]), Some(Answer::Other));
-        assert_eq!(answer_to(&[customer("yes"), question]), None);
-        assert_eq!(answer_to(&[question, (Item::Late { by: Millis(9) }, ""), customer("yes")]), None);
-        assert_eq!(answer_to(&[question, (Item::FromThirdParty, "yes")]), None);
-        assert_eq!(answer_to(&[question, (Item::FileFromCustomer, "yes")]), Some(Answer::Other));
-        assert_eq!(answer_to(&[question, agent, customer("yes")]), Some(Answer::Other));
-        let stranger = (Item::Annotated { kind: Annotation::Verified }, r#"{"channel":"sms","account":"shop","id":"ben"}"#);
-        assert_eq!(answer_to(&[question, stranger, customer("yes")]), Some(Answer::Over));
-        assert_eq!(answer_to(&[question, agent, customer("Confirm")]), Some(Answer::Yes(4)));
-        assert_eq!(answer_to(&[question, agent, agent, agent, customer("Confirm")]), Some(Answer::Over));
-    }
 }

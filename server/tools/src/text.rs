@@ -108,30 +108,6 @@ pub(super) fn comparable(text: &str) -> String {
     narrow(text).to_lowercase().to_uppercase().chars().filter(|c| c.is_alphanumeric()).collect()
 }
 
-/// Whether a whole message says yes or no. "OK" and "好的" only acknowledge, so they are neither.
-pub(super) fn yes_or_no(text: &str) -> Option<bool> {
-    const YES: [&str; 14] = [
-        "yes",
-        "y",
-        "yes please",
-        "confirm",
-        "i confirm",
-        "confirmed",
-        "yes confirm",
-        "是",
-        "是的",
-        "确认",
-        "確認",
-        "确定",
-        "我确认",
-        "是的 确认",
-    ];
-    const NO: [&str; 12] =
-        ["no", "n", "no thanks", "no thank you", "decline", "否", "不", "不是", "不要", "不用", "不用了", "算了"];
-    let text = bare(text);
-    YES.contains(&text.as_str()).then_some(true).or(NO.contains(&text.as_str()).then_some(false))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -2,6 +2,8 @@
 
 use super::ToolError;
 use super::argument::{ToolArgumentType, shown};
+use super::back_end::{Failure, unusable};
+use super::evidence::is_failed_quote;
 use super::settings::{ToolSettings, ToolWrite};
 use super::text::{Language, ToolAmount, ToolText, Values, placeholders};
 use hyper::Uri;
@@ -97,6 +99,10 @@ impl Tool {
         Some(model::Tool { name: self.settings.name.clone(), description: self.settings.description.clone()?, parameters })
     }
 
+    pub(super) fn lists(&self, field: &str) -> bool {
+        self.settings.fields.iter().any(|listed| listed == field)
+    }
+
     pub(super) fn timeout(&self) -> Duration {
         Duration::from_secs(self.settings.timeout_s.into())
     }
@@ -132,6 +138,20 @@ impl Tool {
         (json!(fields).to_string().len() <= FIELDS_BYTES_MAX).then_some(fields)
     }
 
+    /// The amount of a write that moves money. It fails if the quote cannot be used.
+    pub(super) fn quoted_amount(&self, quote: &Value) -> Result<Option<ToolAmount>, Failure> {
+        let Some(write) = &self.settings.write else { return Ok(None) };
+        if is_failed_quote(&self.settings, quote) {
+            return Err(unusable("reports a failure"));
+        }
+        let Some(money) = &write.amount else { return Ok(None) };
+        let is_in_currency = quote["currency"].as_str().is_none_or(|theirs| theirs.eq_ignore_ascii_case(&money.currency));
+        let minor = member(quote, &money.field).and_then(Value::as_u64).filter(|_| is_in_currency);
+        let minor =
+            minor.ok_or_else(|| unusable("lacks the amount as a whole number of minor units, or is in another currency"))?;
+        Ok(Some(ToolAmount { minor, currency: money.currency.clone(), decimals: money.decimals }))
+    }
+
     /// What fills its texts. A field replaces the argument of its name: the back end knows how an order number is spelled.
     pub(super) fn values(
         &self,
@@ -149,9 +169,10 @@ impl Tool {
     }
 }
 
-/// The value at a path such as `parcel.carrier` or `items.0.name`.
+/// The value at a path such as `parcel.carrier` or `items.0.name`. A path may name the wrapper `result`, which has been taken off.
 pub(super) fn member<'a>(result: &'a Value, path: &str) -> Option<&'a Value> {
-    result.pointer(&format!("/{}", path.replace('.', "/")))
+    let at = |path: &str| result.pointer(&format!("/{}", path.replace('.', "/")));
+    at(path).or_else(|| at(path.strip_prefix("result.")?))
 }
 
 fn is_name(name: &str) -> bool {

@@ -124,7 +124,7 @@ impl Transcript {
         text: &str,
         language: Language,
     ) -> Result<u32, PortError> {
-        let choices = Choices::new(buttons(language), json!({ "call": call }));
+        let choices = Choices::new(buttons(language), json!({ "call": call, "step": step_n }));
         let body = choices.body();
         self.accept(account, &body, InboundAct::Annotate { kind: Annotation::Choices, body: body.as_bytes() }).await?;
         self.tell(account, call, step_n, &format!("{text}{}", choices.list())).await

@@ -1,6 +1,8 @@
 //! Tools as agents, customers and supervisors meet them, against the example shop over MCP and HTTP.
 
+mod confirmation;
 pub(crate) mod people;
+mod results;
 
 use super::configured::Site;
 use super::resources::{column, post, with_header};
