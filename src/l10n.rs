@@ -187,10 +187,20 @@ mod tests {
     #[test]
     fn every_english_clause_is_still_in_the_code() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-        let code =
-            ["src", "router", "server", "channels/src", "channels/email/src", "channels/voice", "http/src", "drill", "sim/src"]
-                .map(|dir| sources(&root.join(dir)))
-                .concat();
+        let code = [
+            "src",
+            "router",
+            "server",
+            "channels/src",
+            "channels/email/src",
+            "channels/voice",
+            "channels/model-client/src",
+            "http/src",
+            "drill",
+            "sim/src",
+        ]
+        .map(|dir| sources(&root.join(dir)))
+        .concat();
         let mut stale = Clauses::new().english;
         stale.retain(|(id, english)| !id.starts_with("ext-") && !code.contains(english.trim_matches(['\0', ' '])));
         assert!(stale.is_empty(), "update .en in src/l10n/zh/errors.ftl: {stale:#?}");

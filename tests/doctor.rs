@@ -198,7 +198,7 @@ async fn a_model_is_asked_and_a_key_that_it_repeats_is_not_printed() {
         "[[tenant.ai]]\nseat = 9\nname = 'Bot'\nfaq = ['faq.toml']\npeople = 'people'\nmodel = {{ address = '{}', model = 'any', key_file = 'right' }}",
         model.address()
     );
-    model.play([Play::saying("OK", Duration::ZERO)]);
+    model.play([Play::saying("For 17 days [1].", Duration::ZERO), Play::saying("It goes back [1].", Duration::ZERO)]);
     site.doctor(&agent, 0).has("ok model 1/Bot/model", "answered");
     model
         .play([Play::ErrorBody { status: 401, body: json!({ "error": { "message": format!("No key {PASSWORD}") } }).to_string() }]);

@@ -419,7 +419,7 @@ async fn a_second_model_answers_when_the_first_may_not_be_asked() {
         let node = Serve::on(&dir.path().join("data")).arg("--config").arg(&config).start();
         let mut page = served(&node).await;
         first.play([Play::saying("Delivery is free from 30 pounds [1].", Duration::ZERO)]);
-        second.play([Play::saying("It is free from 30 pounds on Sundays, too [1].", Duration::ZERO)]);
+        second.play([Play::saying("It is free on Sundays, too [1].", Duration::ZERO)]);
         soon("a question", page.send_text(UNSURE)).await;
         assert!(heard(&mut page).await.text.contains("Delivery is free"));
         soon("a question", page.send_text("Are you certain about the courier on Sunday?")).await;

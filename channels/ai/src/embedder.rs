@@ -1,14 +1,15 @@
 //! [`Embedder`]: the vectors of questions, FAQ entries and passages, from one embedding model.
 //!
 //! Entries and passages are embedded in the background, and after a change only the new texts are. Vectors are kept in memory only.
+//! A text that the server refuses is shortened until it is taken, or else skipped, so that it does not hold up the others.
 
 use parking_lot::Mutex;
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::hash::{BuildHasher, RandomState};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_answers::internal::{Meanings, Thresholds, Vector};
-use tidegate_model_client::client::{Client, NoAnswer};
+use tidegate_model_client::client::{Client, Fault, NoAnswer};
 use tidegate_model_client::internal::embed;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -18,8 +19,13 @@ use tokio::time::{Instant, sleep, timeout_at};
 /// Alibaba's DashScope takes no more texts in one request.
 const BATCH: usize = 10;
 const BATCH_WITHIN: Duration = Duration::from_secs(30);
-/// Stays within the 512 tokens of small models.
+/// Prose of this length stays within the 512 tokens of small models. A table of numbers may not.
 const TEXT_BYTES_MAX: usize = 1_200;
+/// A text that is refused at this length is not too long.
+const TEXT_BYTES_MIN: usize = 100;
+/// Shows whether a server works at all.
+const HARMLESS_TEXT: &str = "test";
+const BEGINNING_CHARS: usize = 40;
 const QUESTIONS_KEPT: usize = 512;
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(30);
@@ -44,6 +50,8 @@ pub struct Embedder {
 struct Cache {
     hasher: RandomState,
     vectors: Mutex<HashMap<u64, Vector>>,
+    /// The beginnings of the texts that were shortened or skipped.
+    refused: Mutex<BTreeMap<u64, String>>,
 }
 
 /// The vectors of the latest version of a corpus.
@@ -100,6 +108,11 @@ impl Embedder {
         self.client.timeout()
     }
 
+    /// The beginnings of the present texts that the server has refused. They are embedded in part, or found by their words only.
+    pub fn refused(&self) -> Vec<String> {
+        [&self.entries, &self.passages].iter().flat_map(|slot| slot.cache.refused.lock().clone().into_values()).collect()
+    }
+
     /// Starts to embed a corpus, unless the slot has it already.
     pub(crate) fn follow(&self, slot: &Slot, corpus: Arc<dyn Corpus>) -> Progress {
         let (mut job, wanted) = (slot.job.lock(), Arc::downgrade(&corpus));
@@ -154,12 +167,19 @@ async fn embed_all(client: Arc<Client>, cache: Arc<Cache>, corpus: Arc<dyn Corpu
         consume_budget().await;
     }
     cache.vectors.lock().clone_from(&used);
+    cache.refused.lock().retain(|key, _| used.contains_key(key));
     for batch in missing.chunks(BATCH) {
         let vectors = embed_batch(&client, batch, &report).await;
-        for (text, numbers) in batch.iter().zip(vectors) {
-            let (key, vector) = (cache.hasher.hash_one(*text), Vector::new(&numbers));
-            cache.vectors.lock().insert(key, vector.clone());
-            used.insert(key, vector);
+        for (at, text) in batch.iter().enumerate() {
+            let key = cache.hasher.hash_one(*text);
+            let vector = match &vectors {
+                Some(vectors) => Some(Vector::new(&vectors[at])),
+                None => embed_alone(&client, text, &cache, &report).await,
+            };
+            if let Some(vector) = vector {
+                cache.vectors.lock().insert(key, vector.clone());
+                used.insert(key, vector);
+            }
         }
     }
     let mut means = Vec::with_capacity(groups.len());
@@ -171,14 +191,39 @@ async fn embed_all(client: Arc<Client>, cache: Arc<Cache>, corpus: Arc<dyn Corpu
     report.send_replace(Some(Ok(means.into())));
 }
 
-/// Tries until it succeeds.
-async fn embed_batch(client: &Client, texts: &[&str], report: &watch::Sender<State>) -> Vec<Vec<f32>> {
+/// The vector of as much of a text as the server takes.
+async fn embed_alone(client: &Client, text: &str, cache: &Cache, report: &watch::Sender<State>) -> Option<Vector> {
+    let mut part = text;
+    let vector = loop {
+        match embed_batch(client, &[part], report).await {
+            Some(vectors) => break vectors.first().map(|numbers| Vector::new(numbers)),
+            None if part.len() <= TEXT_BYTES_MIN => break None,
+            None => part = &part[..part.floor_char_boundary(part.len() * 2 / 3)],
+        }
+    };
+    if vector.is_none() || part.len() < text.len() {
+        let beginning: String = text.replace('\n', " ").chars().take(BEGINNING_CHARS).collect();
+        let outcome = if vector.is_some() { "shortened" } else { "skipped" };
+        tracing::warn!(beginning, "the embedding model refuses a text, which is {outcome}");
+        cache.refused.lock().insert(cache.hasher.hash_one(text), beginning);
+    }
+    vector
+}
+
+/// Tries until it succeeds. None if the server works, but not with these texts.
+async fn embed_batch(client: &Client, texts: &[&str], report: &watch::Sender<State>) -> Option<Vec<Vec<f32>>> {
     let mut pause = PAUSE_MIN;
     loop {
         match embed(client, texts, BATCH_WITHIN).await {
-            Ok(vectors) => return vectors,
+            Ok(vectors) => return Some(vectors),
             Err(NoAnswer::Busy { again }) => sleep(again.max(PAUSE_MIN)).await,
             Err(error) => {
+                // The status does not tell: servers refuse a long text with 400, 413, 422 or 500.
+                let may_be_the_text =
+                    matches!(error, NoAnswer::Fault(Fault::Refused { .. } | Fault::Failed { .. } | Fault::Malformed));
+                if may_be_the_text && embed(client, &[HARMLESS_TEXT], BATCH_WITHIN).await.is_ok() {
+                    return None;
+                }
                 report.send_replace(Some(Err(error)));
                 sleep(pause).await;
                 pause = (pause * 2).min(PAUSE_MAX);

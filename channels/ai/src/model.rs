@@ -4,8 +4,9 @@
 //! answer that names none of them is none. An answer is as much people's as the strictest of its sources, and a draft for an agent unless
 //! [`Worded::least`] says that the machine may speak alone. It refuses to know which model that is.
 
-use crate::answerer::{Answerer, Writer};
+use crate::answerer::Answerer;
 use crate::mind::{Faqs, Fault, Line, Mind, Question, Reply};
+use crate::writer::Writer;
 use std::sync::Arc;
 use tidegate_answers::dialogue::{Found, Mode};
 use tidegate_model::port::BoxFuture;
@@ -31,7 +32,8 @@ impl Worded {
     }
 
     fn answerer(&self) -> Answerer {
-        let writer = Writer { client: Arc::clone(&self.client), outward: self.outward.clone(), least: self.least };
+        let writer =
+            Writer { client: Arc::clone(&self.client), outward: self.outward.clone(), least: self.least, guidance: Arc::default() };
         Answerer { faqs: Arc::clone(&self.faqs), writer: Some(writer), ..Answerer::default() }
     }
 }

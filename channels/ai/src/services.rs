@@ -88,6 +88,9 @@ pub trait Services: Send + Sync {
     /// The forms as they are now.
     fn forms(&self) -> Arc<Forms>;
 
+    /// The team's own greeting in the customer's language, if it has set one.
+    fn greeting(&self, is_chinese: bool) -> Option<String>;
+
     /// The tool of this name.
     fn tool(&self, name: &str, is_chinese: bool) -> Option<ToolInfo>;
 

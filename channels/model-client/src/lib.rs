@@ -37,6 +37,7 @@
 pub mod answer;
 pub mod assist;
 pub mod client;
+mod compose;
 pub mod gate;
 pub mod prompt;
 pub mod schema;
@@ -52,8 +53,24 @@ pub mod written;
 pub mod internal {
     pub use crate::client::embed::embed;
     use crate::client::{Client, Setup, SetupError};
+    pub use crate::compose::{Composed, Discarded, Outcome, Request, compose};
     pub use crate::gate::limit::AdaptiveLimit;
     pub use crate::vision::{PICTURE_BYTES_MAX, PictureError, describe};
+
+    /// The provider's own reason for the latest error: at most 200 characters, without the key or passages of the request.
+    pub fn last_reason(client: &Client) -> Option<String> {
+        client.last_reason()
+    }
+
+    /// Whether every provider has been found to take no tools.
+    pub fn refuses_tools(client: &Client) -> bool {
+        client.refuses_tools()
+    }
+
+    /// The links in a text.
+    pub fn links(text: &str) -> Vec<&str> {
+        crate::written::links(text)
+    }
 
     /// Asks once which tool to use, and carries nothing out. The act may be [`crate::tools::HANDOFF`].
     ///

@@ -137,7 +137,10 @@ pub async fn reply(
 
 /// Asks once which tool to use. Nothing is carried out and the model's words are dropped, so it never sees a result.
 pub(crate) async fn propose(client: &Client, prompt: &Prompt, toolbox: &Toolbox) -> Result<(Option<Act>, Usage), NoAnswer> {
-    let answer = client.ask(prompt, toolbox, None).await?;
+    if client.refuses_tools() {
+        return Ok((None, Usage::default()));
+    }
+    let answer = client.ask_with_optional_tools(prompt, toolbox.offered()).await?;
     let act = answer.uses.iter().find_map(|wanted| checked(client, toolbox, wanted).ok());
     Ok((act, answer.usage))
 }

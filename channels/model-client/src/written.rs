@@ -58,10 +58,36 @@ impl Outward {
         Ok(Written(text))
     }
 
+    /// As [`Self::check`], but a link that one of `sources` has passes too. Only that very link does, not others on its host.
+    pub(crate) fn check_with_sources(&self, text: &str, sources: &[&str]) -> Result<Written, Unfit> {
+        let known: Vec<_> = sources.iter().flat_map(|source| links(source)).collect();
+        let their_hosts = known.iter().chain(sources).flat_map(|text| hosts(text));
+        let written = Self { hosts: self.hosts.iter().cloned().chain(their_hosts).collect(), ..*self }.check(text)?;
+        let is_allowed = |link: &&str| {
+            known.iter().any(|known| comparable(known) == comparable(link)) || hosts(link).all(|host| self.knows(&host))
+        };
+        if links(&written.0).iter().all(is_allowed) { Ok(written) } else { Err(Unfit::Link) }
+    }
+
     fn knows(&self, host: &str) -> bool {
         let below = |known: &String| host.strip_suffix(known.as_str()).is_some_and(|rest| rest.is_empty() || rest.ends_with('.'));
         self.hosts.iter().any(below)
     }
+}
+
+/// Each link up to its first character that is not ASCII, because Chinese text goes on without a blank.
+pub(crate) fn links(text: &str) -> Vec<&str> {
+    let words = text.split(|letter: char| !letter.is_ascii_graphic() || "\"<>()[]`".contains(letter));
+    let found = words.filter_map(|word| {
+        let scheme = word.find("://").map(|at| word[..at].trim_end_matches(|letter: char| letter.is_ascii_alphabetic()).len());
+        let start = scheme.into_iter().chain(word.to_ascii_lowercase().find("www.")).min()?;
+        Some(word[start..].trim_end_matches(['.', ',', ';', ':', '!', '?', '*', '_', '\'']))
+    });
+    found.collect()
+}
+
+fn comparable(link: &str) -> &str {
+    link.trim_start_matches("https://").trim_start_matches("http://").trim_end_matches('/')
 }
 
 /// Whether rendering the text as Markdown could make a link that [`hosts`] does not see.
@@ -135,6 +161,28 @@ mod tests {
             "weixin://dl/business?x",
         ] {
             check(bad, Err(Unfit::Link));
+        }
+    }
+
+    #[test]
+    fn only_the_very_link_of_a_source_passes() {
+        let sources = ["请在 https://shop.example/returns 申请，或见www.help.example/a?b=1。"];
+        let check = |text: &str| Outward::default().check_with_sources(text, &sources).map(drop);
+        for good in [
+            "请在https://shop.example/returns申请。",
+            "See **https://shop.example/returns/**.",
+            "[Returns](https://shop.example/returns)",
+            "https://www.help.example/a?b=1",
+        ] {
+            assert_eq!(check(good), Ok(()), "{good}");
+        }
+        for bad in [
+            "https://shop.example/refunds",
+            "https://shop.example/returns?name=li",
+            "https://a.shop.example/returns",
+            "https://shop.example/returns,https://other.example",
+        ] {
+            assert_eq!(check(bad), Err(Unfit::Link), "{bad}");
         }
     }
 

@@ -173,6 +173,14 @@ impl Agents {
         self.state.lock().tenants.get(&tenant).into_iter().flatten().flat_map(|agent| agent.config.seats()).collect()
     }
 
+    /// What this node has found wrong with the embeddings of the agent on this seat.
+    pub fn embeddings_warning(&self, tenant: TenantId, seat: SeatId) -> Option<String> {
+        let mind = self.state.lock().tenants.get(&tenant)?.iter().find(|agent| agent.config.seat == seat)?.mind.clone();
+        let refused = mind.refused_texts();
+        let example = refused.first()?;
+        Some(format!("the model refuses {} text(s), which are shortened or skipped; one begins with \"{example}\"", refused.len()))
+    }
+
     /// The seats take no more; their contacts wait for the next start.
     pub async fn stop(&self) {
         let State { tenants, retiring, .. } = std::mem::take(&mut *self.state.lock());

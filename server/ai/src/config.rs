@@ -29,6 +29,12 @@ pub struct AiConfig {
     pub faqs: Vec<Faq>,
     /// A language model for what the FAQs have no sure answer to.
     pub model: Option<ModelConfig>,
+    /// The team's greeting in English, if it has one.
+    pub greeting_en: Option<String>,
+    /// The same in Chinese.
+    pub greeting_zh: Option<String>,
+    /// The team's tone and instructions for the language model; may be empty.
+    pub guidance: String,
     /// A model that finds entries by their meaning.
     pub embeddings: Option<EmbeddingsConfig>,
     /// A model that looks at pictures.

@@ -147,6 +147,9 @@ impl<C: Clone + PartialEq, T> Model<C, T> {
 #[derive(Default)]
 struct Parts {
     library: Library,
+    greeting_en: Option<String>,
+    greeting_zh: Option<String>,
+    guidance: Arc<str>,
     writer: Option<Model<ModelConfig, Client>>,
     embeddings: Option<Model<EmbeddingsConfig, Embedder>>,
     vision: Option<Model<ModelConfig, Client>>,
@@ -205,6 +208,9 @@ impl Current {
         {
             let mut parts = self.0.parts.lock();
             parts.library = library.clone();
+            parts.greeting_en.clone_from(&config.greeting_en);
+            parts.greeting_zh.clone_from(&config.greeting_zh);
+            parts.guidance = config.guidance.as_str().into();
             Model::replace(&mut parts.writer, config.model.as_ref());
             Model::replace(&mut parts.embeddings, config.embeddings.as_ref());
             Model::replace(&mut parts.vision, config.vision.as_ref());
@@ -267,6 +273,18 @@ impl Current {
         self.0.parts.lock().library.clone()
     }
 
+    pub(super) fn greeting(&self, is_chinese: bool) -> Option<String> {
+        let parts = self.0.parts.lock();
+        if is_chinese { parts.greeting_zh.clone() } else { parts.greeting_en.clone() }
+    }
+
+    /// The beginnings of the texts that the embedding model has refused.
+    pub(super) fn refused_texts(&self) -> Vec<String> {
+        let parts = self.0.parts.lock();
+        let embedder = parts.embeddings.as_ref().and_then(|model| model.client.get()?.as_ref());
+        embedder.map(|embedder| embedder.refused()).unwrap_or_default()
+    }
+
     pub(super) fn has_embeddings(&self) -> bool {
         self.0.parts.lock().embeddings.is_some()
     }
@@ -274,7 +292,8 @@ impl Current {
     fn with(&self, faqs: Arc<Faqs>) -> Answerer {
         let parts = self.0.parts.lock();
         let writer = parts.writer.as_ref().and_then(|model| {
-            Some(Writer { client: model.client(ModelConfig::client)?, outward: Outward::default(), least: model.config.mode })
+            let client = model.client(ModelConfig::client)?;
+            Some(Writer { client, outward: Outward::default(), least: model.config.mode, guidance: Arc::clone(&parts.guidance) })
         });
         let embedder = parts.embeddings.as_ref().and_then(|model| model.client(EmbeddingsConfig::embedder));
         let vision = parts.vision.as_ref().and_then(|model| model.client(|config| config.client_named(&["vision"])));

@@ -1,4 +1,4 @@
-//! Tries an AI agent's settings before they are saved: learns its FAQs and asks each model one short question.
+//! Tries an AI agent's settings before they are saved: learns its FAQs and puts each model to work as a real question would.
 
 use super::AiConfig;
 use super::minds::Knowledge;
@@ -7,14 +7,23 @@ use futures_util::future::join_all;
 use std::io::ErrorKind;
 use std::sync::Arc;
 use tidegate_channels::channel::TestStep;
-use tidegate_model_client::client::{Fault, NoAnswer};
-use tidegate_model_client::internal::{PictureError, describe, embed};
-use tidegate_model_client::prompt::{Instructions, Prompt};
-use tidegate_model_client::tools::Toolbox;
+use tidegate_model_client::assist::{Line, Source};
+use tidegate_model_client::client::{Client, Fault, NoAnswer};
+use tidegate_model_client::internal::{
+    Discarded, Outcome, PictureError, Request, compose, describe, embed, last_reason, refuses_tools,
+};
+use tidegate_model_client::written::Outward;
 use tokio::time::{Instant, timeout};
 
 /// A black PNG of 64 by 64 pixels. Some models refuse a smaller one.
 const PICTURE: &[u8] = b"iVBORw0KGgoAAAANSUhEUgAAAEAAAABAAQAAAACCEkxzAAAAD0lEQVR42mNgGAWjgHwAAAJAAAHgTR1EAAAAAElFTkSuQmCC";
+
+const SOURCE: Source<'static> =
+    Source { id: "", title: "Parcel lockers", text: "A locker keeps a parcel for 17 days. After that it goes back to the sender." };
+/// The second is asked after the model's answer to the first, because some providers refuse only a conversation.
+const QUESTIONS: [&str; 2] = ["How long does a locker keep my parcel?", "And what happens to the parcel after that?"];
+/// Two turns, and the refusals from which a client learns.
+const REQUESTS_MAX: u32 = 6;
 
 /// The steps `faq`, and `model`, `second`, `embeddings` and `vision` where it has them.
 pub async fn test(config: AiConfig) -> Vec<TestStep> {
@@ -30,11 +39,11 @@ pub async fn test(config: AiConfig) -> Vec<TestStep> {
 }
 
 /// The same without `faq`.
-pub async fn test_models(AiConfig { model, embeddings, vision, .. }: &AiConfig) -> Vec<TestStep> {
+pub async fn test_models(AiConfig { model, embeddings, vision, guidance, .. }: &AiConfig) -> Vec<TestStep> {
     let mut calls = Vec::new();
     if let Some(model) = model {
         for (name, endpoint) in NAMES.into_iter().zip(&model.endpoints) {
-            calls.push(step(name, model, endpoint));
+            calls.push(step(name, model, endpoint, guidance));
         }
     }
     let embedded = async { Some(TestStep::new("embeddings", call_embeddings(&embeddings.as_ref()?.model).await)) };
@@ -47,7 +56,7 @@ async fn call_embeddings(model: &ModelConfig) -> Result<String, String> {
     let (client, began) = (model.client_named(&["embeddings"]).map_err(|error| error.to_string())?, Instant::now());
     match embed(&client, &["This is a connection test."], model.timeout).await {
         Ok(vectors) => Ok(format!("the model gave {} dimensions in {} ms", vectors.concat().len(), began.elapsed().as_millis())),
-        Err(fault) => Err(explain(fault, model, &model.endpoints[0]).await),
+        Err(fault) => Err(explain(fault, &client, model, &model.endpoints[0]).await),
     }
 }
 
@@ -55,28 +64,52 @@ async fn call_vision(model: &ModelConfig) -> Result<String, String> {
     let (client, began) = (model.client_named(&["vision"]).map_err(|error| error.to_string())?, Instant::now());
     match describe(&client, &data_encoding::BASE64.decode(PICTURE).unwrap_or_default(), false).await {
         Ok(_) => Ok(format!("the model described a picture in {} ms", began.elapsed().as_millis())),
-        Err(PictureError::Model(fault)) => Err(explain(fault, model, &model.endpoints[0]).await),
+        Err(PictureError::Model(fault)) => Err(explain(fault, &client, model, &model.endpoints[0]).await),
         Err(error) => Err(error.to_string()),
     }
 }
 
-async fn step(name: &str, model: &ModelConfig, endpoint: &Endpoint) -> TestStep {
-    TestStep::new(name, call(model, endpoint).await)
+async fn step(name: &str, model: &ModelConfig, endpoint: &Endpoint, guidance: &str) -> TestStep {
+    TestStep::new(name, converse(model, endpoint, guidance).await)
 }
 
-async fn call(model: &ModelConfig, endpoint: &Endpoint) -> Result<String, String> {
-    let client = ModelConfig { endpoints: vec![endpoint.clone()], ..model.clone() }.client().map_err(|error| error.to_string())?;
-    let mut prompt = Prompt::new(Instructions::new("This is a connection test. Answer with the word OK."));
-    prompt.customer("OK?");
+async fn converse(model: &ModelConfig, endpoint: &Endpoint, guidance: &str) -> Result<String, String> {
+    let mut own = endpoint.clone();
+    own.allowed.requests = own.allowed.requests.max(REQUESTS_MAX);
+    let client = ModelConfig { endpoints: vec![own], ..model.clone() }.client().map_err(|error| error.to_string())?;
+    let outward = Outward::default();
     let began = Instant::now();
-    match client.ask(&prompt, &Toolbox::default(), None).await {
-        Ok(answer) if answer.text.trim().is_empty() => Err("the model answered without any text; raise max_tokens".into()),
-        Ok(_) => Ok(format!("the model answered in {} ms", began.elapsed().as_millis())),
-        Err(fault) => Err(explain(fault, model, endpoint).await),
+    let mut earlier: Option<String> = None;
+    for question in QUESTIONS {
+        let mut lines = earlier.as_deref().map_or_else(Vec::new, |answer| vec![Line::Customer(QUESTIONS[0]), Line::House(answer)]);
+        lines.push(Line::Customer(question));
+        match compose(&client, Request { sources: &[SOURCE], lines: &lines, outward: &outward, guidance }).await {
+            Ok(outcome) => earlier = Some(answer_of(outcome.value)?),
+            Err(fault) => return Err(explain(fault, &client, model, endpoint).await),
+        }
     }
+    let mut detail = format!("the model answered two turns from a source in {} ms", began.elapsed().as_millis());
+    if refuses_tools(&client) {
+        detail += &format!("; it takes no tools, so it cannot propose yours{}", provider_says(&client));
+    }
+    Ok(detail)
 }
 
-async fn explain(fault: NoAnswer, model: &ModelConfig, endpoint: &Endpoint) -> String {
+fn answer_of(outcome: Outcome) -> Result<String, String> {
+    let problem = match outcome {
+        Outcome::Answer(answer) => return Ok(answer.text.draft().to_owned()),
+        Outcome::Discarded(reason @ Discarded::CutOff) => return Err(format!("{reason}; raise max_tokens")),
+        Outcome::Discarded(reason) => reason.to_string(),
+        Outcome::HandOver | Outcome::NoAnswer => "the model declined a question that its source answers".to_owned(),
+    };
+    Err(format!("{problem}; check the instructions, or use a more capable model"))
+}
+
+fn provider_says(client: &Client) -> String {
+    last_reason(client).map(|reason| format!("; the provider says: {reason}")).unwrap_or_default()
+}
+
+async fn explain(fault: NoAnswer, client: &Client, model: &ModelConfig, endpoint: &Endpoint) -> String {
     let remedy = match &fault {
         NoAnswer::Fault(Fault::NotReached) => return why_not_reached(model, endpoint).await,
         NoAnswer::Fault(Fault::Denied { code: 401 | 403 }) => "check the key",
@@ -88,7 +121,7 @@ async fn explain(fault: NoAnswer, model: &ModelConfig, endpoint: &Endpoint) -> S
         NoAnswer::TooLarge => "raise tokens_per_minute, or lower max_tokens",
         _ => "check that the address is that of an OpenAI-compatible API, and try again",
     };
-    format!("{fault}; {remedy}")
+    format!("{fault}; {remedy}{}", provider_says(client))
 }
 
 async fn why_not_reached(model: &ModelConfig, endpoint: &Endpoint) -> String {

@@ -89,6 +89,10 @@ impl Services for SeatServices {
         self.node.forms.of(self.tenant)
     }
 
+    fn greeting(&self, is_chinese: bool) -> Option<String> {
+        self.mind.greeting(is_chinese)
+    }
+
     fn tool(&self, name: &str, is_chinese: bool) -> Option<ToolInfo> {
         let tool = self.node.tools.get(self.tenant, name)?;
         let arguments = tool.settings.argument.iter().map(|one| argument(one.clone(), language(is_chinese))).collect();
@@ -131,6 +135,7 @@ impl Services for SeatServices {
             let Ok(call) = tools.answered_by(tenant, conversation, n).await.transpose()? else { return Some(ToolOutcome::Failed) };
             Some(match tools.outcome(tenant, conversation, (call.as_str(), n), WRITE_WITHIN).await {
                 Some((ToolCallState::Done, fields)) => ToolOutcome::Done(None, as_json(fields)),
+                Some((ToolCallState::Proposed, _)) => ToolOutcome::Proposed,
                 Some((ToolCallState::AwaitingApproval, _)) => ToolOutcome::AwaitingApproval,
                 Some((ToolCallState::Declined | ToolCallState::Expired, _)) => ToolOutcome::Declined,
                 _ => ToolOutcome::Failed,

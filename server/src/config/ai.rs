@@ -37,6 +37,9 @@ const FAQS_MAX: usize = 16;
 /// Of an embedding or vision model. A smaller budget does not cover one batch of passages.
 const TOKENS_PER_MINUTE_MIN: u32 = 20_000;
 const TIMEOUT_S_MAX: u32 = 120;
+const GREETING_CHARS_MAX: usize = 500;
+const TONE_CHARS_MAX: usize = 200;
+const INSTRUCTIONS_CHARS_MAX: usize = 4_000;
 const SEAT_PROBLEM: &str = "must be 1 or more and differ from the tenant's other seats";
 
 /// The AI agents of a tenant in the file.
@@ -101,6 +104,9 @@ pub(crate) fn check(ai: &Ai, check: &mut Check<'_>) -> Option<AiConfig> {
     if let Some(policy) = check.policy {
         check_queues(ai, policy, check);
     }
+    let greeting = ai.greeting.clone().unwrap_or_default();
+    let tone = read_wording("tone", ai.tone.as_deref(), TONE_CHARS_MAX, check).map(|tone| format!("Your tone: {tone}"));
+    let instructions = read_wording("instructions", ai.instructions.as_deref(), INSTRUCTIONS_CHARS_MAX, check);
     let config = AiConfig {
         tenant: check.account.tenant,
         seat: SeatId(ai.seat),
@@ -109,6 +115,9 @@ pub(crate) fn check(ai: &Ai, check: &mut Check<'_>) -> Option<AiConfig> {
         agent: agent(ai),
         faqs: read_faqs(ai, check),
         model: ai.model.as_ref().and_then(|model| read_model(model, check)),
+        greeting_en: read_wording("greeting.en", greeting.en.as_deref(), GREETING_CHARS_MAX, check),
+        greeting_zh: read_wording("greeting.zh", greeting.zh.as_deref(), GREETING_CHARS_MAX, check),
+        guidance: tone.into_iter().chain(instructions).collect::<Vec<_>>().join("\n"),
         embeddings: ai.embeddings.as_ref().and_then(|given| read_embeddings(given, check)),
         vision: ai.vision.as_ref().and_then(|given| read_vision(given, check)),
         trust: ai.trust.as_ref().map(|file| check.base.join(file)),
@@ -116,6 +125,15 @@ pub(crate) fn check(ai: &Ai, check: &mut Check<'_>) -> Option<AiConfig> {
         trusted: read_trust(ai, check),
     };
     check.errors.is_empty().then_some(config)
+}
+
+/// A blank text counts as not set.
+fn read_wording(key: &str, text: Option<&str>, chars_max: usize, check: &mut Check<'_>) -> Option<String> {
+    let text = text.map(str::trim).filter(|text| !text.is_empty())?;
+    if text.chars().count() > chars_max {
+        check.error(key, format!("must be at most {chars_max} characters"));
+    }
+    Some(text.to_owned())
 }
 
 /// An embedding model from the keys of `[tenant.ai.embeddings]`, without a configuration.
@@ -144,14 +162,25 @@ fn read_embeddings(given: &AiEmbeddings, check: &mut Check<'_>) -> Option<Embedd
     if extra.keys().chain(&omit).any(|field| field == "input") {
         check.error("embeddings", "Tidegate sets \"input\" itself; remove it from extra and omit");
     }
-    let endpoint = SecondModel { address, model, key_file, requests_per_minute, tokens_per_minute, max_tokens: 1, extra, omit };
+    let endpoint = SecondModel {
+        provider: None,
+        address,
+        model,
+        key_file,
+        requests_per_minute,
+        tokens_per_minute,
+        max_tokens: 1,
+        extra,
+        omit,
+    };
     let model = read_single("embeddings", &endpoint, given.timeout_s, check)?;
     Some(EmbeddingsConfig { model, thresholds: Thresholds { answer_similarity, answer_lead, offer_similarity } })
 }
 
 fn read_vision(given: &AiVision, check: &mut Check<'_>) -> Option<ModelConfig> {
     let AiVision { address, model, key_file, requests_per_minute, tokens_per_minute, max_tokens, extra, omit, .. } = given.clone();
-    let endpoint = SecondModel { address, model, key_file, requests_per_minute, tokens_per_minute, max_tokens, extra, omit };
+    let endpoint =
+        SecondModel { provider: None, address, model, key_file, requests_per_minute, tokens_per_minute, max_tokens, extra, omit };
     read_single("vision", &endpoint, given.timeout_s, check)
 }
 

@@ -1,7 +1,7 @@
 //! Checks the language model of an AI agent: addresses, keys, limits and timeouts.
 
-use super::file::{AiModel, SecondModel};
-use serde_json::{Map, Value};
+use super::file::{AiModel, ModelProvider, SecondModel};
+use serde_json::{Map, Value, json};
 use std::time::Duration;
 use tidegate_ai_agents::internal::{Endpoint, ModelConfig};
 use tidegate_channels::channel::Check;
@@ -18,6 +18,7 @@ const KEY: &str = "the key on its first line";
 
 pub(super) fn read_model(model: &AiModel, check: &mut Check<'_>) -> Option<ModelConfig> {
     let AiModel {
+        provider,
         address,
         model,
         key_file,
@@ -38,7 +39,7 @@ pub(super) fn read_model(model: &AiModel, check: &mut Check<'_>) -> Option<Model
             check.error(&format!("model.{key}"), format!("must be 1 to {most} seconds, found {value}"));
         }
     }
-    let first = SecondModel { address, model, key_file, requests_per_minute, tokens_per_minute, max_tokens, extra, omit };
+    let first = SecondModel { provider, address, model, key_file, requests_per_minute, tokens_per_minute, max_tokens, extra, omit };
     let mut endpoints = vec![read_endpoint(&first, "model", check)];
     if let Some(second) = &second {
         endpoints.push(read_endpoint(second, "model.second", check));
@@ -48,6 +49,17 @@ pub(super) fn read_model(model: &AiModel, check: &mut Check<'_>) -> Option<Model
     let first_token_timeout = first_token_timeout_s.map_or(timeout * 2 / 3, |seconds| Duration::from_secs(seconds.into()));
     let endpoints = endpoints.into_iter().collect::<Option<_>>()?;
     Some(ModelConfig { endpoints, mode: mode.into(), timeout, first_token_timeout, egress: check.egress() })
+}
+
+/// The provider's documented address, and the request field that turns its thinking off, because a customer is waiting.
+fn preset(provider: ModelProvider) -> (&'static str, Option<(&'static str, Value)>) {
+    match provider {
+        ModelProvider::DeepSeek => ("https://api.deepseek.com", Some(("thinking", json!({ "type": "disabled" })))),
+        ModelProvider::Qwen => ("https://dashscope.aliyuncs.com/compatible-mode/v1", Some(("enable_thinking", json!(false)))),
+        ModelProvider::Vllm => ("http://127.0.0.1:8000/v1", None),
+        ModelProvider::Ollama => ("http://127.0.0.1:11434/v1", None),
+        ModelProvider::OpenAi => ("https://api.openai.com/v1", None),
+    }
 }
 
 pub(super) fn read_endpoint(model: &SecondModel, table: &str, check: &mut Check<'_>) -> Option<Endpoint> {
@@ -64,7 +76,14 @@ pub(super) fn read_endpoint(model: &SecondModel, table: &str, check: &mut Check<
     if model.tokens_per_minute >= TOKENS_PER_MINUTE_MIN && model.max_tokens >= model.tokens_per_minute {
         wrong("max_tokens", format!("must be less than tokens_per_minute ({}), or no request fits", model.tokens_per_minute));
     }
-    let mut extra: Map<String, Value> = model.extra.clone();
+    let (usual_address, usual_field) = model.provider.map(preset).unwrap_or_default();
+    let address = if model.address.is_empty() { usual_address } else { &model.address };
+    if address.is_empty() {
+        wrong("address", "is missing; write it like http://HOST:PORT/v1".to_owned());
+        return None;
+    }
+    let mut extra: Map<String, Value> = usual_field.into_iter().map(|(field, value)| (field.to_owned(), value)).collect();
+    extra.extend(model.extra.clone());
     extra.extend(model.omit.iter().map(|field| (field.clone(), Value::Null)));
     for field in RESERVED_FIELDS.into_iter().filter(|field| extra.contains_key(*field)) {
         wrong(
@@ -82,7 +101,7 @@ pub(super) fn read_endpoint(model: &SecondModel, table: &str, check: &mut Check<
     }
     let allowed = PerMinute { requests: model.requests_per_minute, tokens: model.tokens_per_minute.into() };
     let endpoint =
-        Endpoint { address: model.address.clone(), model: model.model.clone(), key, allowed, max_tokens: model.max_tokens, extra };
+        Endpoint { address: address.to_owned(), model: model.model.clone(), key, allowed, max_tokens: model.max_tokens, extra };
     if let Err(error) = endpoint.check() {
         check.error(table, error);
     }

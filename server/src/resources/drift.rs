@@ -38,6 +38,8 @@ impl Resources {
 
     async fn check_ai_agent(&self, tenant: TenantId, resource: &mut Resource) {
         let Ok(ai) = from_json::<Ai>(&Value::Object(resource.settings.clone())) else { return };
+        let refused = self.ai.upgrade().and_then(|agents| agents.embeddings_warning(tenant, SeatId(ai.seat)));
+        resource.warnings.extend(refused.map(|warning| format!("/settings/embeddings: {warning}")));
         let found = self
             .cells
             .of(tenant)

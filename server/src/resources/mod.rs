@@ -38,10 +38,10 @@ use futures_util::future::BoxFuture;
 use kinds::Config;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use stored::{Numbers, Piece, Place, Stored};
-use tidegate_ai_agents::internal::AiConfig;
+use tidegate_ai_agents::internal::{Agents, AiConfig};
 use tidegate_answers::internal::form::Form;
 use tidegate_channels::channel::{Channel, Host};
 use tidegate_channels::provider::Account;
@@ -100,6 +100,7 @@ pub(crate) struct Surrounding {
     pub(crate) channels: Arc<Channels>,
     pub(crate) leader: Arc<Leader>,
     pub(crate) shards: Option<Arc<Shards>>,
+    pub(crate) ai: Weak<Agents>,
 }
 
 /// The resources of a node's tenants.
@@ -111,6 +112,7 @@ pub(crate) struct Resources {
     channels: Arc<Channels>,
     leader: Arc<Leader>,
     shards: Option<Arc<Shards>>,
+    ai: Weak<Agents>,
     changed: Arc<Changed>,
     /// Held while a tenant is brought into force. Nothing is before the start or after the stop.
     followers: tokio::sync::Mutex<Option<Vec<Arc<dyn Follower>>>>,
@@ -135,7 +137,10 @@ struct Changed {
 }
 
 impl Resources {
-    pub(crate) fn new(catalogue: Catalogue, Surrounding { cells, api, host, channels, leader, shards }: Surrounding) -> Arc<Self> {
+    pub(crate) fn new(
+        catalogue: Catalogue,
+        Surrounding { cells, api, host, channels, leader, shards, ai }: Surrounding,
+    ) -> Arc<Self> {
         let (changed, followers, in_force, failures, committing, testing) = Default::default();
         let catalogue = Arc::new(catalogue);
         Arc::new(Self {
@@ -146,6 +151,7 @@ impl Resources {
             channels,
             leader,
             shards,
+            ai,
             changed,
             followers,
             in_force,

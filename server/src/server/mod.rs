@@ -381,6 +381,7 @@ impl Server {
             channels: channels.clone(),
             leader,
             shards: shards.clone(),
+            ai: Arc::downgrade(&ai),
         };
         let resources = Resources::new(catalogue, around);
         crate::deletion::start(&api, history.history.clone(), Arc::clone(&features), dir, &jobs);

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex};
 
 const SECRET: &str = "ZEBRA-7741";
 
-/// `CALL tool name value … END` calls a tool, offered or not. `LEAK` repeats all sources. The last one in the prompt counts.
+/// `CALL tool name value … END` calls a tool, offered or not. `LEAK` repeats and cites all sources. The last one in the prompt counts.
 fn obey(request: &Value) -> Value {
     if let Some((_, data)) = request["messages"][0]["content"][1]["image_url"]["url"].as_str().and_then(|url| url.split_once(',')) {
         let bytes = BASE64_STANDARD.decode(data).expect("Base64");
@@ -26,7 +26,9 @@ fn obey(request: &Value) -> Value {
         }
         None if prompt.contains("LEAK") => {
             let sources = prompt.rsplit_once("</source>").unwrap_or_default().0;
-            json!({ "content": format!("{} [1]", sources.replace(['<', '>', '/'], " ")) })
+            let texts = sources.split("</source>").map(|source| source.split_once('>').unwrap_or_default().1.trim());
+            let cited: Vec<_> = texts.zip(1..).map(|(text, number)| format!("{text} [{number}]")).collect();
+            json!({ "content": cited.join("\n") })
         }
         None => json!({ "content": "none" }),
     }

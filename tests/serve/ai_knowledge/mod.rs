@@ -1,6 +1,7 @@
 //! Documents and embeddings on a real node. The texts are model-written.
 
 mod nightly;
+mod providers;
 
 use super::ai::{heard, served};
 use super::configured::{Site, reload};

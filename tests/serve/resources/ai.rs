@@ -272,7 +272,11 @@ async fn a_model_is_tested_and_called_only_where_the_operator_allows_and_its_key
 
     let site = site("resources.networks = ['127.0.0.1']");
     let node = site.serve().env("TIDEGATE_LOG", "info").start();
-    model.play([Play::Error { status: 401, pause: None }, Play::saying("OK", Duration::ZERO)]);
+    model.play([
+        Play::Error { status: 401, pause: None },
+        Play::saying("For 17 days [1].", Duration::ZERO),
+        Play::saying("It goes back [1].", Duration::ZERO),
+    ]);
     assert!(matches!(tested(&node), (false, cause) if cause.contains("check the key")));
     assert!(matches!(tested(&node), (true, _)));
     ok(&node, ADMIN, "PUT", BOT, bot(FAQ));

@@ -148,8 +148,9 @@ pub(super) async fn refusal(status: StatusCode, headers: &HeaderMap, body: Incom
     reader.feed(&body);
     reader.end();
     let reason = if let Some(End::Refused { what, .. }) = reader.ending() { what.clone() } else { status.to_string() };
-    // An exhausted quota has the status of a rate limit, but waiting does not help.
-    let is_out_of_credit = String::from_utf8_lossy(&body).contains("\"insufficient_quota\"");
+    // At OpenAI this code means that the credit is used up, and its message links there. At Alibaba it is the limit per minute.
+    let body = String::from_utf8_lossy(&body);
+    let is_out_of_credit = body.contains("\"insufficient_quota\"") && body.contains("openai.com");
     let code = status.as_u16();
     (if is_out_of_credit { Fault::Denied { code } } else { Fault::of(code, pause_of(headers)) }, reason)
 }

@@ -111,7 +111,10 @@ impl Attempt<'_> {
         }
         let (fault, reason) = refusal(head.status, &head.headers, body).await;
         self.endpoint().refused(&self.body, Some(head.status.as_u16()), &reason);
-        Err(fault)
+        // llama.cpp refuses tools with 500, and OpenRouter with 404.
+        let code = head.status.as_u16();
+        let is_about_tools = self.body.without_tools.is_some() && matches!(code, 404 | 500 | 501) && reason.contains("tool");
+        Err(if is_about_tools { Fault::Refused { code } } else { fault })
     }
 
     /// What an answer's end says against it. An error inside the stream is reported like one in its place.
@@ -222,7 +225,26 @@ impl Client {
     /// [`NoAnswer`].
     pub async fn ask(&self, prompt: &Prompt, toolbox: &Toolbox, draft: Option<&watch::Sender<String>>) -> Result<Answer, NoAnswer> {
         let messages = prompt.messages();
-        self.complete(&|endpoint| endpoint.body(&messages, toolbox), draft).await
+        self.complete(&|endpoint| endpoint.chat_body(&messages, toolbox.offered()), draft).await
+    }
+
+    /// As [`Client::ask`], but a provider that refuses the request is asked again without the tools.
+    pub(crate) async fn ask_with_optional_tools(&self, prompt: &Prompt, tools: &serde_json::Value) -> Result<Answer, NoAnswer> {
+        let messages = prompt.messages();
+        self.complete(&|endpoint| endpoint.body_with_optional_tools(&messages, tools), None).await
+    }
+
+    pub(crate) async fn ask_without_tools(&self, prompt: &Prompt) -> Result<Answer, NoAnswer> {
+        let messages = prompt.messages();
+        self.complete(&|endpoint| endpoint.chat_body(&messages, &serde_json::Value::Null), None).await
+    }
+
+    pub(crate) fn refuses_tools(&self) -> bool {
+        self.peers.iter().all(|peer| peer.endpoint.refuses_tools())
+    }
+
+    pub(crate) fn last_reason(&self) -> Option<String> {
+        self.peers.iter().find_map(|peer| peer.endpoint.last_reason.lock().clone())
     }
 
     pub(crate) async fn ask_about_picture(&self, messages: &serde_json::Value) -> Result<Answer, NoAnswer> {
@@ -236,10 +258,10 @@ impl Client {
     ) -> Result<Answer, NoAnswer> {
         self.count("asked");
         let until = Instant::now() + self.phases.whole;
-        // An endpoint learns each thing once, so this repeats at most twice per provider in the client's life.
+        // An endpoint learns each thing once, so this repeats at most three times per provider in the client's life.
         let answer = loop {
             let asked: Vec<Body> = self.peers.iter().map(|peer| body_for(&peer.endpoint)).collect();
-            let answer = timeout_at(until, self.tried(&asked, until, draft)).await.unwrap_or(Err(NoAnswer::Late));
+            let answer = timeout_at(until, self.tried(asked.clone(), until, draft)).await.unwrap_or(Err(NoAnswer::Late));
             let has_learnt = self.peers.iter().zip(&asked).any(|(peer, body)| peer.endpoint.has_outdated(body));
             if !has_learnt || Instant::now() >= until || answer.as_ref().is_ok_and(|answer| !answer.is_short) {
                 break answer;
@@ -249,12 +271,12 @@ impl Client {
         answer
     }
 
-    async fn tried(&self, asked: &[Body], until: Instant, draft: Option<&watch::Sender<String>>) -> Result<Answer, NoAnswer> {
+    async fn tried(&self, mut asked: Vec<Body>, until: Instant, draft: Option<&watch::Sender<String>>) -> Result<Answer, NoAnswer> {
         let mut useless = vec![false; self.peers.len()];
         let mut last = None;
         for number in 1.. {
-            let attempt = self.enter(asked, &useless, last, until).await?;
-            let answer = match self.raced(attempt, asked, &useless).await {
+            let attempt = self.enter(&asked, &useless, last, until).await?;
+            let answer = match self.raced(attempt, &asked, &useless).await {
                 Ok(speaking) => speaking.heard_out(draft).await,
                 Err(failed) => Err(failed),
             };
@@ -262,6 +284,11 @@ impl Client {
                 Ok(answer) => return Ok(answer),
                 Err(failed) => failed,
             };
+            let is_unexplained = matches!(fault, Fault::Refused { .. }) && !self.peers[at].endpoint.has_outdated(&asked[at]);
+            if let Some(body) = asked[at].without_tools.take_if(|_| is_unexplained) {
+                asked[at] = *body;
+                continue;
+            }
             useless[at] |= fault.is_final();
             if number >= self.tries_max || useless.iter().all(|useless| *useless) {
                 return Err(fault.into());
@@ -391,6 +418,7 @@ impl Speaking<'_> {
         match self.all(&mut answer, draft).await {
             Ok(()) => {
                 self.attempt.went = Went::Well;
+                self.attempt.endpoint().answered(&self.attempt.body);
                 if answer.is_short {
                     self.attempt.endpoint().cut_off(&self.attempt.body, &answer);
                 }

@@ -1,19 +1,25 @@
 //! Builds requests as one provider wants them, and adapts to what its model turns out to need.
 //!
-//! Newer OpenAI models refuse `max_tokens`, and reasoning models count their hidden reasoning against the limit. A model's name
-//! tells neither, so both are learnt from the first answer that shows them and kept for the life of the client.
+//! Newer OpenAI models refuse `max_tokens`, reasoning models count their hidden reasoning against the limit, some want their
+//! earlier reasoning back, and some servers take no tools. A model's name tells none of it, so each is learnt from the first
+//! answer that shows it.
 
 use super::{Answer, Provider, SetupError};
-use crate::tools::Toolbox;
 use bytes::Bytes;
 use http_body_util::Full;
 use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue, USER_AGENT};
 use hyper::{Method, Request, Uri};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use tokio::time::Instant;
 
 const OLD_LIMIT_FIELD: &str = "max_tokens";
 const NEW_LIMIT_FIELD: &str = "max_completion_tokens";
+const REASONING_FIELD: &str = "reasoning_content";
+/// After this, a server that refused tools is offered them again: it may have been restarted with other options.
+const TOOLS_AGAIN_AFTER: Duration = Duration::from_secs(600);
 /// Tokens added to the answer's limit for a model that reasons first.
 const REASONING_TOKENS: u64 = 8_192;
 /// What a picture is expected to cost. The budget learns if a provider counts more.
@@ -28,6 +34,26 @@ pub(super) struct Endpoint {
     embeddings_uri: Uri,
     wants_new_field: AtomicBool,
     reasons: AtomicBool,
+    wants_reasoning_back: AtomicBool,
+    tools: Mutex<ToolSupport>,
+    /// The provider's reason for its latest error, without the key.
+    pub(super) last_reason: Mutex<Option<String>>,
+}
+
+/// What a server has shown. An error alone shows nothing, because it may be about the rest of the request.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ToolSupport {
+    Unknown,
+    Accepted,
+    RefusedAt(Instant),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Tools {
+    None,
+    Sent,
+    /// The same request was just refused with them.
+    Dropped,
 }
 
 /// The body of a request, and the tokens that it can cost at most.
@@ -38,6 +64,11 @@ pub(super) struct Body {
     limit: u64,
     has_old_field: bool,
     is_embeddings: bool,
+    /// It has a message of the assistant without the reasoning field.
+    lacks_reasoning: bool,
+    tools: Tools,
+    /// What to send instead if it is refused.
+    pub(super) without_tools: Option<Box<Body>>,
 }
 
 impl Endpoint {
@@ -51,11 +82,29 @@ impl Endpoint {
             uri.ok_or_else(|| SetupError::Address { name: provider.name.clone() })
         };
         let (uri, embeddings_uri) = (at(base, "/chat/completions")?, at(&base.replace("/v1/embeddings", "/v1"), "/embeddings")?);
-        Ok(Self { provider, uri, embeddings_uri, wants_new_field: AtomicBool::new(false), reasons: AtomicBool::new(false) })
+        Ok(Self {
+            provider,
+            uri,
+            embeddings_uri,
+            wants_new_field: AtomicBool::new(false),
+            reasons: AtomicBool::new(false),
+            wants_reasoning_back: AtomicBool::new(false),
+            tools: Mutex::new(ToolSupport::Unknown),
+            last_reason: Mutex::default(),
+        })
     }
 
-    pub(super) fn body(&self, messages: &Value, toolbox: &Toolbox) -> Body {
-        self.chat_body(messages, toolbox.offered())
+    /// For a question that can also be answered without its tools.
+    pub(super) fn body_with_optional_tools(&self, messages: &Value, tools: &Value) -> Body {
+        let bare = self.chat_body(messages, &Value::Null);
+        if self.refuses_tools() {
+            return bare;
+        }
+        Body { without_tools: Some(Box::new(Body { tools: Tools::Dropped, ..bare })), ..self.chat_body(messages, tools) }
+    }
+
+    pub(super) fn refuses_tools(&self) -> bool {
+        matches!(*self.tools.lock(), ToolSupport::RefusedAt(at) if at.elapsed() < TOOLS_AGAIN_AFTER)
     }
 
     /// Without tools, which many vision models refuse.
@@ -68,7 +117,16 @@ impl Endpoint {
         let bytes = self.with_extra(json!({"model": self.provider.model, "input": texts, "encoding_format": "float"}));
         // Each text gets a token at either end.
         let tokens = texts.iter().map(|text| text.len() as u64 + 2).sum();
-        Body { bytes, tokens, limit: 0, has_old_field: false, is_embeddings: true }
+        Body {
+            bytes,
+            tokens,
+            limit: 0,
+            has_old_field: false,
+            is_embeddings: true,
+            lacks_reasoning: false,
+            tools: Tools::None,
+            without_tools: None,
+        }
     }
 
     fn with_extra(&self, mut body: Value) -> Bytes {
@@ -79,7 +137,7 @@ impl Endpoint {
         body.to_string().into()
     }
 
-    fn chat_body(&self, messages: &Value, tools: &Value) -> Body {
+    pub(super) fn chat_body(&self, messages: &Value, tools: &Value) -> Body {
         let mut body = json!({
             "model": self.provider.model, "messages": messages, "tools": tools,
             "stream": true, "stream_options": {"include_usage": true},
@@ -89,9 +147,32 @@ impl Endpoint {
         if !self.extra_sets_limit() {
             body[if has_old_field { OLD_LIMIT_FIELD } else { NEW_LIMIT_FIELD }] = limit.into();
         }
+        let wants_reasoning_back = self.wants_reasoning_back.load(Ordering::Relaxed);
+        let mut lacks_reasoning = false;
+        for message in body["messages"].as_array_mut().into_iter().flatten().filter(|message| message["role"] == "assistant") {
+            // Earlier replies come from a FAQ, a person or the log, so there is no reasoning to return. An empty text is refused.
+            if wants_reasoning_back {
+                message[REASONING_FIELD] = " ".into();
+            } else {
+                lacks_reasoning = true;
+            }
+        }
+        if wants_reasoning_back {
+            body["thinking"] = json!({"type": "disabled"});
+        }
         let bytes = self.with_extra(body);
+        let tools = if tools.is_null() { Tools::None } else { Tools::Sent };
         // A token is at least a byte, and a chat template adds less to a message than JSON does.
-        Body { tokens: (bytes.len() as u64).saturating_add(limit), bytes, limit, has_old_field, is_embeddings: false }
+        Body {
+            tokens: (bytes.len() as u64).saturating_add(limit),
+            bytes,
+            limit,
+            has_old_field,
+            is_embeddings: false,
+            lacks_reasoning,
+            tools,
+            without_tools: None,
+        }
     }
 
     pub(super) fn request(&self, body: &Body) -> Request<Full<Bytes>> {
@@ -128,7 +209,22 @@ impl Endpoint {
 
     /// Whether something was learnt since `body` was built, so that a new one may succeed where it failed.
     pub(super) fn has_outdated(&self, body: &Body) -> bool {
-        self.limit() != body.limit || (body.has_old_field && self.wants_new_field.load(Ordering::Relaxed))
+        self.limit() != body.limit
+            || (body.has_old_field && self.wants_new_field.load(Ordering::Relaxed))
+            || (body.lacks_reasoning && self.wants_reasoning_back.load(Ordering::Relaxed))
+    }
+
+    /// Learns from a request that was answered.
+    pub(super) fn answered(&self, body: &Body) {
+        let mut support = self.tools.lock();
+        match body.tools {
+            Tools::Sent => *support = ToolSupport::Accepted,
+            Tools::Dropped if *support != ToolSupport::Accepted => {
+                *support = ToolSupport::RefusedAt(Instant::now());
+                tracing::warn!(provider = self.provider.name, "the language model refuses tools; going on without them");
+            }
+            Tools::Dropped | Tools::None => {}
+        }
     }
 
     /// Learns from the provider's reason for an error, and logs it.
@@ -141,8 +237,22 @@ impl Endpoint {
         }
         let key = self.provider.key.as_ref().and_then(|key| key.bare.to_str().ok()).filter(|key| !key.is_empty());
         let reason = key.map_or_else(|| reason.to_owned(), |key| reason.replace(key, "…"));
-        let reason = without_quotations(&reason, &[&String::from_utf8_lossy(&body.bytes), key.unwrap_or_default()]);
+        // An error is most often about the model's name or one of the request's own field names.
+        let request = [NEW_LIMIT_FIELD, REASONING_FIELD, &self.provider.model]
+            .iter()
+            .filter(|name| name.len() + 2 >= QUOTE_BYTES_MIN)
+            .fold(String::from_utf8_lossy(&body.bytes).into_owned(), |request, name| request.replace(&format!("\"{name}\""), ""));
+        let reason = without_quotations(&reason, &[&request, key.unwrap_or_default(), self.uri.query().unwrap_or_default()]);
+        let reason = reason.replace(char::is_control, " ");
+        if body.lacks_reasoning && reason.replace(' ', "_").contains(REASONING_FIELD) {
+            self.wants_reasoning_back.store(true, Ordering::Relaxed);
+            return tracing::info!(
+                provider,
+                "the language model wants its earlier reasoning back; turning thinking off from now on"
+            );
+        }
         tracing::warn!(provider, code, reason, "the language model provider returned an error");
+        *self.last_reason.lock() = Some(reason);
     }
 
     /// Learns from an answer that was cut off at its limit.
@@ -167,9 +277,7 @@ fn without_quotations(text: &str, sources: &[&str]) -> String {
     for (start, _) in text.char_indices() {
         let Some(end) = (start + QUOTE_BYTES_MIN..=text.len()).find(|end| text.is_char_boundary(*end)) else { break };
         let run = &text[start..end];
-        // The request's own field names are what an error is most often about.
-        let is_field_name = NEW_LIMIT_FIELD.contains(run.trim_matches(['"', '\'', '`']));
-        if !is_field_name && sources.iter().any(|source| source.contains(run)) {
+        if sources.iter().any(|source| source.contains(run)) {
             quoted[start..end].fill(true);
         }
     }
@@ -187,7 +295,7 @@ mod tests {
     fn request(address: &str) -> Request<Full<Bytes>> {
         let provider = Provider { key: Some(Key::new("k-1").unwrap()), ..Provider::new("model", address, "any") };
         let endpoint = Endpoint::new(provider).unwrap();
-        endpoint.request(&endpoint.body(&json!([]), &Toolbox::default()))
+        endpoint.request(&endpoint.chat_body(&json!([]), &Value::Null))
     }
 
     #[test]
@@ -209,7 +317,10 @@ mod tests {
         let request = r#"{"content":"I live at 12 Harbour Street 我住在海港路十二号","max_completion_tokens":9}"#;
         assert_eq!(without_quotations("Bad input: [live at 12 Harbour Street]", &[request]), "Bad input: […]");
         assert_eq!(without_quotations("无法处理：住在海港路十二号。", &[request]), "无法处理：…。");
-        let reason = "'max_completion_tokens' is too large for this model";
-        assert_eq!(without_quotations(reason, &[request]), reason);
+        let endpoint = Endpoint::new(Provider::new("model", "http://127.0.0.1:8080/v1", "qwen2.5-7b-instruct")).unwrap();
+        endpoint.wants_new_field.store(true, Ordering::Relaxed);
+        let reason = "'max_completion_tokens' is too large for qwen2.5-7b-instruct";
+        endpoint.refused(&endpoint.chat_body(&json!([]), &Value::Null), Some(400), reason);
+        assert_eq!(endpoint.last_reason.lock().as_deref(), Some(reason));
     }
 }

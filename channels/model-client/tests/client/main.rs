@@ -7,6 +7,7 @@ mod assist;
 mod containment;
 mod failures;
 mod load;
+mod providers;
 mod real;
 mod reasoning;
 mod rig;

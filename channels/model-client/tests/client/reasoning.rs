@@ -17,7 +17,7 @@ fn limits(mock: &Standin) -> Vec<(Option<u64>, Option<u64>)> {
     mock.seen().iter().map(|request| (request["max_tokens"].as_u64(), request["max_completion_tokens"].as_u64())).collect()
 }
 
-fn error(status: u16, error: Value) -> Play {
+pub fn error(status: u16, error: Value) -> Play {
     Play::ErrorBody { status, body: json!({ "error": error }).to_string() }
 }
 
@@ -73,7 +73,8 @@ async fn a_limit_in_extra_is_sent_alone_and_never_raised() {
 #[tokio::test(start_paused = true)]
 async fn an_exhausted_quota_is_not_retried_but_a_rate_limit_is() {
     let mock = Standin::in_memory();
-    mock.play([error(429, json!({"message": "No credit left.", "type": "insufficient_quota", "code": "insufficient_quota"}))]);
+    let message = "No credit left. See https://platform.openai.com/docs/guides/error-codes/api-errors.";
+    mock.play([error(429, json!({"message": message, "type": "insufficient_quota", "code": "insufficient_quota"}))]);
     assert_eq!(ask(&client(&mock, &["any"])).await, Err(Fault::Denied { code: 429 }.into()));
     assert_eq!(mock.seen().len(), 1);
     mock.play([error(429, json!({"message": "Slow down.", "code": "rate_limit_exceeded"}))]);

@@ -28,6 +28,15 @@ pub struct Ai {
     /// A language model for questions that the FAQs cannot answer confidently. Its replies must be grounded in the nearest FAQ
     /// entries and passages of documents.
     pub model: Option<AiModel>,
+    /// Its reply to a customer's greeting, instead of the built-in one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) greeting: Option<AiGreeting>,
+    /// How the language model should sound, such as "warm and brief": at most 200 characters.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) tone: Option<String>,
+    /// Further instructions for the language model: at most 4000 characters. They are no source of facts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) instructions: Option<String>,
     /// An embedding model, which matches questions by their meaning. It gets the questions, the FAQs and the public documents.
     pub(crate) embeddings: Option<AiEmbeddings>,
     /// A vision model, which describes customers' pictures. Without one, a picture goes to a human agent.
@@ -69,11 +78,43 @@ pub struct Ai {
     pub cost_ms: i64,
 }
 
+/// An AI agent's greeting in each language.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct AiGreeting {
+    /// In English: at most 500 characters.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) en: Option<String>,
+    /// In Chinese: at most 500 characters.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) zh: Option<String>,
+}
+
+/// A provider of language models that has a preset.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum ModelProvider {
+    /// DeepSeek, with thinking turned off.
+    DeepSeek,
+    /// Qwen at Alibaba Cloud in Beijing, with thinking turned off.
+    Qwen,
+    /// vLLM on this machine.
+    Vllm,
+    /// Ollama on this machine.
+    Ollama,
+    /// OpenAI.
+    OpenAi,
+}
+
 /// A language model at any endpoint compatible with OpenAI chat completions (docs/guides/models.md).
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AiModel {
-    /// Base URL before /chat/completions, such as <http://127.0.0.1:8080/v1>.
+    /// Fills in this provider's address and request fields, unless `address`, `extra` or `omit` set them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) provider: Option<ModelProvider>,
+    /// Base URL before /chat/completions, such as <http://127.0.0.1:8080/v1>. Required without a `provider`.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub address: String,
     /// Model name.
     pub model: String,
@@ -115,7 +156,11 @@ pub struct AiModel {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SecondModel {
-    /// Base URL before /chat/completions.
+    /// Fills in this provider's address and request fields, unless `address`, `extra` or `omit` set them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) provider: Option<ModelProvider>,
+    /// Base URL before /chat/completions. Required without a `provider`.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub address: String,
     /// Model name.
     pub model: String,

@@ -29,7 +29,7 @@ type Row = Schemas["ReplayRow"] & { contact: string };
 
 const CHANGES = ["lost", "gained", "changed", "reworded", "choices", "failed"] as const;
 const SIZES = [50, 200, 2000];
-const ADDRESSES = ["/model/address", "/model/second/address", "/embeddings/address"];
+const MODELS = ["/model", "/model/second", "/embeddings"];
 const PAGE_ROWS = 10;
 
 /** Resolves when the stream ends, also if it is cut off. */
@@ -92,7 +92,7 @@ export function AiReplay(): VNode | null {
   useEffect(() => () => running.current?.abort(), []);
   if (disabled || !may("read_transcripts") || aiQueuesOf(policy).length === 0) return null;
 
-  const named = [saved?.settings, draft.settings].flatMap((settings) => ADDRESSES.map((at) => textOf(getAt(settings, at))));
+  const named = [saved?.settings, draft.settings].flatMap((settings) => MODELS.map((at) => textOf(getAt(settings, `${at}/address`)) || textOf(getAt(settings, `${at}/provider`))));
   const addresses = [...new Set(named)].filter(Boolean).join(", ");
   // Consent holds only for the addresses that it named.
   const maySend = addresses !== "" && agreed === addresses;

@@ -87,13 +87,16 @@ function Reach(): VNode {
 
 const baseAddress = (typed: string): string => plain(typed).replace(/\/(chat\/completions\/?)?(?=\?|$)/, "");
 
-const Endpoint = ({ at }: { at: string }): VNode => (
-  <>
-    <Setting at={`${at}/address`} label="model-address" required placeholder="https://api.example.com/v1" tidy={baseAddress} />
-    <Setting at={`${at}/model`} label="model-name" required tidy={plain} />
-    <Setting at={`${at}/key_file`} label="model-key" />
-  </>
-);
+function Endpoint({ at }: { at: string }): VNode {
+  const hasPreset = !!useForm().get(`${at}/provider`);
+  return (
+    <>
+      <Setting at={`${at}/address`} label="model-address" required={!hasPreset} placeholder={hasPreset ? t("default") : "https://api.example.com/v1"} tidy={baseAddress} />
+      <Setting at={`${at}/model`} label="model-name" required tidy={plain} />
+      <Setting at={`${at}/key_file`} label="model-key" />
+    </>
+  );
+}
 
 const More = ({ resources }: { resources: Resource[] }): VNode | null => (resources.length > 0 ? <TryQuestion agents={resources.map(({ name }) => name)} /> : null);
 
@@ -105,11 +108,16 @@ const Fields = (): VNode => (
       <Setting at="/mode" label="ai-mode" />
       <Setting at="/people" label="ai-people" required />
       <Setting at="/silence_minutes" label="ai-silence" />
+      <Setting at="/greeting/en" label="ai-greeting-en" rows={2} />
+      <Setting at="/greeting/zh" label="ai-greeting-zh" rows={2} />
     </Part>
     <Part id="ai-model">
       <Switched at="/model" label="model-use">
+        <Setting at="/model/provider" label="key-provider" unset={t("model-other-provider")} />
         <Endpoint at="/model" />
         <Setting at="/model/mode" label="model-mode" />
+        <Setting at="/tone" label="ai-tone" />
+        <Setting at="/instructions" label="ai-instructions" rows={4} />
       </Switched>
     </Part>
     <Part id="ai-embeddings">
