@@ -102,7 +102,7 @@ impl Mailbox {
     /// Whether a message is an invitation or a password reset, or answers, quotes or returns one.
     pub(crate) fn holds_account_mail(&self, raw: &[u8], message: &Message) -> bool {
         let signer = self.account_signer();
-        let texts = [raw, message.text.as_bytes()].into_iter().chain(message.html.as_ref().map(String::as_bytes));
+        let texts = [raw, message.text.as_bytes(), message.html_source.as_bytes()].into_iter();
         let mut parts = texts.chain(message.attachments.iter().map(|file| &file.bytes[..]));
         parts.any(|part| signer.find(&String::from_utf8_lossy(&part[..part.len().min(SEARCHED_BYTES_MAX)])).is_some())
     }

@@ -1,6 +1,7 @@
 //! Takes the quote of our e-mail out of a visitor's answer. A chat keeps no original, so a line goes only if it repeats that e-mail
 //! or introduces it. Whatever else looks like a quote or a signature stays.
 
+use crate::html::without_colours;
 use crate::quotes::{Quoting, introduction, squeezed};
 
 /// A shorter piece of one of our lines may be the visitor's own words.
@@ -43,15 +44,16 @@ impl Letter {
     }
 }
 
-/// A line without what quoting changes, including the `[1]` that stands behind a link in text made from HTML.
+/// A line without what quoting changes, including the brackets of a `[link][1]` in text made from HTML.
 fn compared(line: &str) -> String {
     let line = squeezed(line).replace('：', ":");
     let mut parts = line.split('[');
     let first = parts.next().unwrap_or_default().to_owned();
-    parts.fold(first, |text, part| match part.split_once(']') {
+    let text = parts.fold(first, |text, part| match part.split_once(']') {
         Some((number, rest)) if number.parse::<u8>().is_ok() => text + rest,
-        _ => text + "[" + part,
-    })
+        _ => text + part,
+    });
+    text.replace(']', "")
 }
 
 /// How many lines at the start could introduce an e-mail of ours, in any language: "… wrote:", or a block of header fields.
@@ -76,8 +78,9 @@ fn heading(lines: &[&str], quoting: &Quoting, letter: &Letter) -> Option<usize> 
 /// `answer` without its quote of `letter`.
 pub(crate) fn without_quote(answer: &str, letter: &str, quoting: &Quoting) -> String {
     let (letter, lines) = (Letter::new(letter), answer.lines().collect::<Vec<_>>());
+    let uncoloured: Vec<_> = answer.lines().map(without_colours).collect();
     let bare: Vec<_> =
-        lines.iter().map(|line| line.trim_start_matches(|c: char| c == '>' || c.is_whitespace()).trim_end()).collect();
+        uncoloured.iter().map(|line| line.trim_start_matches(|c: char| c == '>' || c.is_whitespace()).trim_end()).collect();
     let is_marked = |at: usize| lines[at].trim_start().starts_with('>');
     let next = |from: usize| (from..lines.len()).find(|at| !bare[*at].is_empty());
     let mut is_quote = vec![false; lines.len()];
@@ -142,6 +145,7 @@ mod tests {
             format!("________________\nFrom: Shop\nSent: Monday\nTo: Wei\nSubject: Shop replied\n\n{LETTER}"),
             format!("------ 原始邮件 ------\n发件人: Shop\n发送时间: 2026-12-07\n收件人: Wei\n\n{LETTER}"),
             "> It costs 500 EUR at https://shop.example/lamp[1]\n> today.\n\n[1]: https://shop.example/lamp".to_owned(),
+            "> It costs [🔴 500 EUR] at [https://shop.example/lamp][1] today.\n\n[1]: https://shop.example/lamp".to_owned(),
         ] {
             assert_eq!(own(&format!("Blue.\n\n{quote}")), "Blue.", "{quote}");
             assert_eq!(own(&format!("Blue.\n{quote}\n\nThanks.")), "Blue.\n\nThanks.", "{quote}");

@@ -37,7 +37,7 @@ async fn formatted(message: &mut Message) -> Option<Sanitised> {
         Some(Picture { content_id: id.clone()?, attribute: format!("data-part=\"{part}\"") })
     };
     let pictures: Vec<_> = (1..).zip(message.content_ids.iter().zip(&message.attachments)).map(picture).collect();
-    tokio::task::spawn_blocking(move || sanitise(&html, &pictures)).await.ok()?
+    tokio::task::spawn_blocking(move || sanitise(&html, &pictures)).await.ok()
 }
 
 async fn list(State(desk): State<Desk>, headers: HeaderMap) -> Result<Json<Value>, Problem> {

@@ -2,6 +2,7 @@
 
 use crate::Email;
 use crate::chat::Chats;
+use crate::html::Parser;
 use crate::sanitise::{Picture, sanitise};
 use std::sync::Arc;
 
@@ -14,8 +15,17 @@ pub fn with_chats(inboxes: ChatInboxes, feed: Arc<dyn ReplyFeed>) -> Email {
     Email { chats: Chats { inboxes, feed: Some(feed) }, ..Email::default() }
 }
 
-/// HTML as a reply would carry it, with one picture of its own that has the id `logo`. None if it would cost too much to read.
+/// A web page as safe HTML, with the text that it hides until a click. None if it would cost too much to read.
 pub fn sanitised(html: &str) -> Option<String> {
+    with_logo(Parser::for_page(), html)
+}
+
+/// HTML as a reply would carry it, with one picture of its own that has the id `logo`. None if it would cost too much to read.
+pub fn sanitised_mail(html: &str) -> Option<String> {
+    with_logo(Parser::default(), html)
+}
+
+fn with_logo(mut parser: Parser, html: &str) -> Option<String> {
     let logo = Picture { content_id: "logo".into(), attribute: "src=\"cid:logo\"".into() };
-    sanitise(html, &[Some(logo)]).map(|clean| clean.html)
+    Some(sanitise(&parser.parse(html)?, &[Some(logo)]).html)
 }

@@ -3,9 +3,11 @@
 //! This is the only module that names `mail-parser`'s types. It walks the parts itself, because the library's own walk has no limit
 //! on depth or count and decodes text before a wrong charset can be repaired.
 
-use crate::{charset, header, html};
+use crate::html::{Document, Element, Node, Parser, PlainText};
+use crate::{charset, header};
 use mail_parser::{HeaderValue, MessageParser, MimeHeaders};
 use serde::Serialize;
+use std::collections::HashSet;
 use tidegate_model::file::{FILE_NAME_BYTES_MAX, clean_name, is_media_type};
 
 /// Largest header block of a message or part.
@@ -20,6 +22,8 @@ const LIST_MAX: usize = 100;
 const STUB_BYTES_MAX: usize = 300;
 /// A message whose texts are longer, in all its alternatives together, is shown as plain text only.
 const HTML_BYTES_MAX: usize = 2 << 20;
+/// How much of two alternatives is compared.
+const COMPARED_BYTES_MAX: usize = 1 << 20;
 
 /// Why a message cannot be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -123,8 +127,10 @@ pub struct Message {
     pub attachments: Vec<Attachment>,
     /// The `Content-ID` of each attachment, by which the HTML shows it in place.
     pub(crate) content_ids: Vec<Option<String>>,
-    /// All its text as the sender formatted it, not yet sanitised; none if it has no HTML.
-    pub(crate) html: Option<String>,
+    /// All its text as the sender formatted it; none if it has no HTML, or too much.
+    pub(crate) html: Option<Document>,
+    /// Its HTML as it was written, with what is hidden. It is only for searching.
+    pub(crate) html_source: String,
     /// The sender before a mailing list or a forwarder put its own address into `From`.
     original_from: Option<Person>,
     /// In lower case: the addresses that stand for the mailing list that it came through.
@@ -139,9 +145,16 @@ impl Message {
     pub fn parse(raw: &[u8]) -> Result<Self, Unreadable> {
         let mut walk = Walk::default();
         let texts = walk.part(raw, 0, "text/plain")?;
-        let has_html = walk.text_bytes <= HTML_BYTES_MAX && walk.formatted.iter().any(|text| text.is_html);
-        let html = has_html.then(|| walk.formatted.into_iter().map(Text::into_html).collect());
-        Ok(Self { text: render(texts), attachments: walk.attachments, content_ids: walk.content_ids, html, ..Self::of_header(raw) })
+        let has_html = walk.text_bytes <= HTML_BYTES_MAX && walk.formatted.iter().any(|part| part.is_html);
+        let nodes: Option<_> = walk.formatted.into_iter().map(|part| part.node).collect();
+        Ok(Self {
+            text: render(texts),
+            attachments: walk.attachments,
+            content_ids: walk.content_ids,
+            html: nodes.filter(|_| has_html).map(|nodes| Document { nodes, source_bytes: walk.text_bytes }),
+            html_source: walk.html_source,
+            ..Self::of_header(raw)
+        })
     }
 
     /// The header and whatever text can be read of a message that is past a limit, or cut.
@@ -269,41 +282,74 @@ fn ids(field: &HeaderValue<'_>) -> Vec<String> {
     ids
 }
 
+/// A part as plain text.
 struct Text {
     content: String,
-    is_html: bool,
+    /// If it was HTML: the sender's words alone.
+    html_words: Option<String>,
+    /// See [`PlainText::is_marked`].
+    is_marked: bool,
     is_quoted: bool,
 }
 
+/// A part in the formatted view.
+struct Formatted {
+    /// None if it costs too much to read.
+    node: Option<Node>,
+    is_html: bool,
+}
+
 impl Text {
-    fn into_html(self) -> String {
-        let html = if self.is_html { self.content } else { html::escape(&self.content.replace('\r', "")) };
-        if self.is_quoted { format!("<blockquote>{html}</blockquote>") } else { format!("<div>{html}</div>") }
+    /// Of HTML that could not be parsed, only the tags are stripped.
+    fn of_html(html: &str, document: Option<&Document>) -> Self {
+        let stripped = || {
+            // Without a space, the words of neighbouring cells would run together.
+            let text = mail_parser::decoders::html::html_to_text(&html.replace('<', " <"));
+            PlainText { words: text.clone(), text, is_marked: false }
+        };
+        let plain = document.map_or_else(stripped, Document::plain_text);
+        Self { content: plain.text, html_words: Some(plain.words), is_marked: plain.is_marked, is_quoted: false }
     }
 
-    fn render(self, converter: &mut html::Converter) -> String {
-        let text = if self.is_html { converter.text(&self.content) } else { self.content };
-        let lines = text.trim_end().trim_start_matches(['\r', '\n']).lines();
+    fn render(self) -> String {
+        let lines = self.content.trim_end().trim_start_matches(['\r', '\n']).lines();
         lines.map(|line| if self.is_quoted { format!("> {line}") } else { line.to_owned() }).collect::<Vec<_>>().join("\n")
     }
 }
 
 fn render(texts: Vec<Text>) -> String {
-    let mut converter = html::Converter::default();
-    texts.into_iter().map(|text| text.render(&mut converter)).filter(|text| !text.is_empty()).collect::<Vec<_>>().join("\n\n")
+    texts.into_iter().map(Text::render).filter(|text| !text.is_empty()).collect::<Vec<_>>().join("\n\n")
 }
 
-/// Chooses among the texts of a message's alternatives: the plain one, unless it lacks much of what the HTML says.
+/// Chooses among the texts of a message's alternatives: the plain one, unless it lacks much of what the HTML says, or its marks.
 fn choose(mut alternatives: Vec<Vec<Text>>) -> Vec<Text> {
     alternatives.retain(|texts| texts.iter().any(|text| !text.content.trim().is_empty()));
-    let (html, plain): (Vec<_>, Vec<_>) = alternatives.into_iter().partition(|texts| texts.iter().any(|text| text.is_html));
-    let (html, mut plain) = (html.into_iter().next().unwrap_or_default(), plain.into_iter().next().unwrap_or_default());
+    let is_html = |texts: &Vec<Text>| texts.iter().any(|text| text.html_words.is_some());
+    let (html, plain): (Vec<_>, Vec<_>) = alternatives.into_iter().partition(is_html);
+    let html = html.into_iter().next().unwrap_or_default();
+    let mut plain = plain.into_iter().next().unwrap_or_default();
     let joined = |texts: &[Text]| texts.iter().map(|text| text.content.as_str()).collect::<Vec<_>>().join("\n");
-    if plain.is_empty() || html::says_more(&joined(&html), &joined(&plain)) {
+    let shown = html.iter().map(|text| text.html_words.as_deref().unwrap_or(&text.content)).collect::<Vec<_>>().join("\n");
+    if plain.is_empty() || says_more(&shown, &joined(&plain)) {
         plain.retain(|text| text.content.len() > STUB_BYTES_MAX);
+        plain.extend(html);
+    } else if html.iter().any(|text| text.is_marked) {
+        if !says_more(&joined(&plain), &(joined(&html) + &shown)) {
+            plain.clear();
+        }
         plain.extend(html);
     }
     plain
+}
+
+/// Whether `other` lacks over a third of the words of `text`. Each Chinese character counts as a word.
+fn says_more(text: &str, other: &str) -> bool {
+    fn words(text: &str) -> HashSet<&str> {
+        let runs = text[..text.floor_char_boundary(COMPARED_BYTES_MAX)].split(|c: char| !c.is_alphanumeric());
+        runs.flat_map(|run| run.split_inclusive(|c| c >= '\u{2e80}')).collect()
+    }
+    let own = words(text);
+    own.difference(&words(other)).count() * 3 > own.len()
 }
 
 #[derive(Default)]
@@ -314,7 +360,9 @@ struct Walk {
     attachments: Vec<Attachment>,
     content_ids: Vec<Option<String>>,
     /// The texts so far, with HTML preferred among alternatives.
-    formatted: Vec<Text>,
+    formatted: Vec<Formatted>,
+    parser: Parser,
+    html_source: String,
     text_bytes: usize,
     /// Inside an attached message, whose own attachments stay in it.
     is_enclosed: bool,
@@ -349,7 +397,7 @@ impl Walk {
                 let own = self.formatted.len();
                 texts.push(self.part(part, depth + 1, inner)?);
                 if subtype == "alternative" && own > first {
-                    let is_richer = self.formatted[own..].iter().any(|text| text.is_html);
+                    let is_richer = self.formatted[own..].iter().any(|part| part.is_html);
                     let unwanted = if is_richer { first..own } else { own..self.formatted.len() };
                     self.formatted.drain(unwanted);
                 }
@@ -370,12 +418,7 @@ impl Walk {
             || kind.ends_with("delivery-status");
         if is_text {
             let content = charset::decode(&bytes, parameter("charset")).replace('\0', "");
-            let is_html = kind == "text/html";
-            self.text_bytes += content.len();
-            if self.text_bytes <= HTML_BYTES_MAX && !content.trim().is_empty() {
-                self.formatted.push(Text { content: content.clone(), is_html, is_quoted: self.is_enclosed });
-            }
-            return Ok(vec![Text { content, is_html, is_quoted: false }]);
+            return Ok(vec![self.text(content, kind == "text/html")]);
         }
         let (mut texts, is_message) = (Vec::new(), matches!(kind.as_str(), "message/rfc822" | "message/global"));
         if is_message && !self.is_enclosed {
@@ -394,6 +437,26 @@ impl Walk {
             self.content_ids.push(head.and_then(MimeHeaders::content_id).map(str::to_owned));
         }
         Ok(texts)
+    }
+
+    /// Reads a part once, for both its plain text and the formatted view.
+    fn text(&mut self, content: String, is_html: bool) -> Text {
+        self.text_bytes += content.len();
+        let is_formatted = self.text_bytes <= HTML_BYTES_MAX && !content.trim().is_empty();
+        let (text, children) = if is_html {
+            let document = self.parser.parse(&content);
+            self.html_source.push_str(if is_formatted { &content } else { "" });
+            (Text::of_html(&content, document.as_ref()), document.map(|document| document.nodes))
+        } else {
+            let children = is_formatted.then(|| vec![Node::Plain(content.clone())]);
+            (Text { content, html_words: None, is_marked: false, is_quoted: false }, children)
+        };
+        if is_formatted {
+            let name = if self.is_enclosed { "blockquote" } else { "div" };
+            let node = children.map(|children| Node::Element(Element { name, children, ..Element::default() }));
+            self.formatted.push(Formatted { node, is_html });
+        }
+        text
     }
 }
 

@@ -1,5 +1,6 @@
 //! Tells new text from quotes and signatures, in English and Chinese styles. Nothing is removed: the parts add up to the text.
 
+use crate::html::without_colours;
 use serde::Serialize;
 use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
@@ -46,7 +47,7 @@ impl Quoting {
         let said = thread.iter().rev().filter(|item| matches!(item.item, Item::FromSeat { .. } | Item::FromCustomer));
         for item in said.take(EARLIER_MAX) {
             let text = String::from_utf8_lossy(&item.body);
-            self.earlier += &squeezed(&text);
+            self.earlier.extend(text.lines().map(|line| squeezed(&without_colours(line))));
             let questions = text.lines().map(squeezed).filter(|line| line.len() > 3 && line.ends_with(['?', '？', ':', '：']));
             self.questions.extend(questions.filter(|_| item.item != Item::FromCustomer));
         }
@@ -77,7 +78,8 @@ impl Quoting {
 
     /// Splits `text` into stretches, in order.
     pub fn fold<'a>(&self, text: &'a str) -> Vec<(Kind, &'a str)> {
-        let lines: Vec<_> = text.split_inclusive('\n').collect();
+        let uncoloured: Vec<_> = text.split_inclusive('\n').map(without_colours).collect();
+        let lines: Vec<&str> = uncoloured.iter().map(|line| &**line).collect();
         let mut kinds = vec![Kind::Text; lines.len()];
         let (mut at, mut folds_marked) = (0, self.is_reply);
         while at < lines.len() {
@@ -96,7 +98,7 @@ impl Quoting {
         }
         self.unfold_answers(&lines, &mut kinds);
         let (mut parts, mut start, mut end) = (Vec::new(), 0, 0);
-        for (at, line) in lines.iter().enumerate() {
+        for (at, line) in text.split_inclusive('\n').enumerate() {
             end += line.len();
             if kinds.get(at + 1) != Some(&kinds[at]) {
                 parts.push((kinds[at], &text[start..end]));

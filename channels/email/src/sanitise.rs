@@ -1,23 +1,13 @@
 //! HTML that is safe to show or send: structure, emphasis, links, tables and the message's own pictures.
 //!
-//! Nothing is filtered in place. The result is written afresh from a browser's tokens: element and attribute names come from the
-//! lists here, and every text and value is escaped. So it has no script, style, form or remote content, whatever the input was.
+//! Nothing is filtered in place. The result is written afresh from a [`Document`], whose element and attribute names come from fixed
+//! lists, and every text and value is escaped. So it has no script, style, form or remote content, whatever the input was. Strokes
+//! and colours are written as `<s>`, `<font color>` and `<mark data-color>`, with one of six colour names.
 
-use html5ever::tendril::StrTendril;
-use html5ever::tokenizer::states::RawKind;
-use html5ever::tokenizer::{BufferQueue, Tag, TagKind, Token, TokenSink, TokenSinkResult, Tokenizer, TokenizerOpts};
-use std::cell::RefCell;
+use crate::html::{Document, Element, Hue, Image, Look, Node, after, is_blank};
 use std::collections::BTreeSet;
 
-const ELEMENTS: &str = "a b blockquote br caption code dd del div dl dt em h1 h2 h3 h4 h5 h6 hr i ins li ol p pre s small span \
-                        strong sub sup table tbody td tfoot th thead tr u ul";
-const LINK_SCHEMES: [&str; 4] = ["https://", "http://", "mailto:", "tel:"];
 const PICTURE_TYPES: [&str; 4] = ["image/png", "image/jpeg", "image/gif", "image/webp"];
-/// Deeper elements are left out; their text stays.
-const DEPTH_MAX: usize = 100;
-/// The tokeniser compares each attribute of a tag with all before it. This bounds those comparisons for one document.
-const COMPARISONS_MAX: usize = 200_000_000;
-const CHUNK_BYTES: usize = 4_096;
 
 /// A picture that the document may show.
 pub(crate) struct Picture {
@@ -42,89 +32,18 @@ pub(crate) fn picture_type(bytes: &[u8]) -> Option<&'static str> {
     infer::get(bytes).map(|kind| kind.mime_type()).filter(|kind| PICTURE_TYPES.contains(kind))
 }
 
-/// None if it would cost too much to read.
-pub(crate) fn sanitise(mut html: &str, pictures: &[Option<Picture>]) -> Option<Sanitised> {
-    let writer = Writer { pictures, out: Sanitised::default(), open: Vec::new(), is_skipping: false, pending: 0 };
-    let (tokenizer, input) = (Tokenizer::new(Sink(RefCell::new(writer)), TokenizerOpts::default()), BufferQueue::default());
-    let mut comparisons = 0;
-    while !html.is_empty() {
-        let (chunk, rest) = html.split_at(html.floor_char_boundary(CHUNK_BYTES));
-        let separators = chunk.bytes().filter(|byte| byte.is_ascii_whitespace() || b"/\"'".contains(byte)).count();
-        let pending = {
-            let mut writer = tokenizer.sink.0.borrow_mut();
-            writer.pending += separators;
-            writer.pending
-        };
-        comparisons += (pending - separators) * separators;
-        if comparisons > COMPARISONS_MAX {
-            return None;
-        }
-        input.push_back(StrTendril::from_slice(chunk));
-        // The sink never pauses the tokeniser.
-        let _done = tokenizer.feed(&input);
-        html = rest;
-    }
-    tokenizer.end();
-    let mut writer = tokenizer.sink.0.borrow_mut();
-    writer.close_to(0);
-    Some(std::mem::take(&mut writer.out))
+pub(crate) fn sanitise(document: &Document, pictures: &[Option<Picture>]) -> Sanitised {
+    let mut writer = Writer { pictures, out: Sanitised::default() };
+    writer.children(&document.nodes, false);
+    writer.out
 }
-
-struct Sink<'a>(RefCell<Writer<'a>>);
 
 struct Writer<'a> {
     pictures: &'a [Option<Picture>],
     out: Sanitised,
-    open: Vec<&'static str>,
-    /// Inside a script, a style sheet or the like.
-    is_skipping: bool,
-    /// An upper estimate of the attributes of the tag that is being read.
-    pending: usize,
 }
 
-impl TokenSink for Sink<'_> {
-    type Handle = ();
-
-    fn process_token(&self, token: Token, _line: u64) -> TokenSinkResult<()> {
-        let mut writer = self.0.borrow_mut();
-        if !matches!(token, Token::ParseError(_)) {
-            writer.pending = 0;
-        }
-        match token {
-            Token::CharacterTokens(text) if !writer.is_skipping => writer.text(&text),
-            Token::TagToken(tag) if tag.kind == TagKind::EndTag => writer.end(&tag),
-            Token::TagToken(tag) => match &*tag.name {
-                "script" | "style" | "title" | "iframe" | "noembed" | "noframes" if !tag.self_closing => {
-                    writer.is_skipping = true;
-                    return TokenSinkResult::RawData(RawKind::Rawtext);
-                }
-                "img" => writer.picture(&tag),
-                _ => writer.start(&tag),
-            },
-            _ => {}
-        }
-        TokenSinkResult::Continue
-    }
-}
-
-fn element(tag: &Tag) -> Option<&'static str> {
-    match &*tag.name {
-        "center" | "section" | "article" | "header" | "footer" | "address" | "figure" => Some("div"),
-        "strike" => Some("s"),
-        name => ELEMENTS.split(' ').find(|allowed| *allowed == name),
-    }
-}
-
-fn value<'a>(tag: &'a Tag, name: &str) -> Option<&'a str> {
-    tag.attrs.iter().find(|attribute| &*attribute.name.local == name).map(|attribute| attribute.value.trim())
-}
-
-/// What follows `prefix`, whatever its case.
-fn after<'a>(text: &'a str, prefix: &str) -> Option<&'a str> {
-    text.split_at_checked(prefix.len()).filter(|(start, _)| start.eq_ignore_ascii_case(prefix)).map(|(_, rest)| rest)
-}
-
-impl Writer<'_> {
+impl<'a> Writer<'a> {
     fn text(&mut self, text: &str) {
         for c in text.chars() {
             match c {
@@ -146,93 +65,103 @@ impl Writer<'_> {
         self.out.html.push('"');
     }
 
-    fn numbers(&mut self, tag: &Tag, names: &[&'static str], most: u16) {
-        for name in names {
-            if let Some(number) = value(tag, name).and_then(|text| text.parse::<u16>().ok()) {
-                self.attribute(name, &number.min(most).to_string());
-            }
-        }
-    }
-
-    fn start(&mut self, tag: &Tag) {
-        let Some(name) = element(tag) else { return };
-        // These need no end tag before the next of their kind.
-        let ends: &[&str] = match name {
-            "p" => &["p"],
-            "li" => &["li", "p"],
-            "dd" | "dt" => &["dd", "dt", "p"],
-            "td" | "th" => &["td", "th", "p"],
-            "tr" => &["tr", "td", "th", "p"],
-            _ => &[],
+    /// Neighbours that look alike share their marks.
+    fn children(&mut self, nodes: &[Node], is_in_stroke: bool) {
+        let is_written = |node: &&Node| match node {
+            Node::Image(image) => !image.description.is_empty() || is_embedded(image) || self.own_picture(image).is_some(),
+            _ => true,
         };
-        self.close_to(self.open.iter().rposition(|open| !ends.contains(open)).map_or(0, |at| at + 1));
-        let is_void = matches!(name, "br" | "hr");
-        if !is_void && self.open.len() >= DEPTH_MAX {
-            return;
-        }
-        self.out.html.extend(["<", name]);
-        match name {
-            "a" => {
-                if let Some(url) = value(tag, "href").filter(|url| LINK_SCHEMES.iter().any(|scheme| after(url, scheme).is_some())) {
-                    self.attribute("href", url);
-                    self.attribute("rel", "noopener noreferrer");
-                }
+        let written: Vec<_> = nodes.iter().filter(is_written).collect();
+        self.out.left_out += nodes.len() - written.len();
+        for run in written.chunk_by(|a, b| a.look().is_struck == b.look().is_struck) {
+            let is_struck = run[0].look().is_struck;
+            let start = self.out.html.len();
+            for alike in run.chunk_by(|a, b| a.look() == b.look()) {
+                self.coloured(alike, alike[0].look());
             }
-            "td" | "th" => self.numbers(tag, &["colspan", "rowspan"], 100),
-            "ol" => self.numbers(tag, &["start"], u16::MAX),
-            _ => {}
+            if is_struck && !is_in_stroke {
+                self.wrap(start, "<s>", "</s>");
+            }
         }
-        if let Some(direction) = value(tag, "dir").filter(|direction| ["ltr", "rtl", "auto"].contains(direction)) {
-            self.attribute("dir", direction);
+    }
+
+    fn coloured(&mut self, nodes: &[&Node], look: Look) {
+        let start = self.out.html.len();
+        for node in nodes {
+            match node {
+                Node::Text(text, _) => self.text(text),
+                Node::Plain(text) => self.plain(text),
+                Node::Image(image) => self.picture(image),
+                Node::Element(element) => self.element(element),
+            }
         }
+        if let Some(colour) = look.fill.map(Hue::name) {
+            self.wrap(start, &format!("<mark data-color=\"{colour}\">"), "</mark>");
+        }
+        if let Some(colour) = look.ink.map(Hue::name) {
+            self.wrap(start, &format!("<font color=\"{colour}\">"), "</font>");
+        }
+    }
+
+    /// Puts tags around what was written from `start` on, unless that is blank.
+    fn wrap(&mut self, start: usize, open: &str, close: &str) {
+        if !is_blank(&self.out.html[start..]) {
+            self.out.html.insert_str(start, open);
+            self.out.html.push_str(close);
+        }
+    }
+
+    fn plain(&mut self, text: &str) {
+        for (at, line) in text.split('\n').enumerate() {
+            self.out.html.push_str(if at > 0 { "<br>\n" } else { "" });
+            self.text(&line.replace('\r', "").replace("  ", " \u{a0}"));
+        }
+    }
+
+    fn element(&mut self, element: &Element) {
+        self.out.html.extend(["<", element.name]);
+        element.attributes.iter().for_each(|(name, value)| self.attribute(name, value));
         self.out.html.push('>');
-        self.open.extend((!is_void).then_some(name));
-    }
-
-    fn end(&mut self, tag: &Tag) {
-        self.is_skipping = false;
-        if let Some(at) = element(tag).and_then(|name| self.open.iter().rposition(|open| *open == name)) {
-            self.close_to(at);
+        if !matches!(element.name, "br" | "hr") {
+            self.children(&element.children, element.is_struck);
+            self.out.html.extend(["</", element.name, ">"]);
         }
     }
 
-    fn close_to(&mut self, depth: usize) {
-        for name in self.open.drain(depth..).rev() {
-            self.out.html.extend(["</", name, ">"]);
-        }
+    fn own_picture(&self, image: &Image) -> Option<(usize, &'a Picture)> {
+        let id = percent_encoding::percent_decode_str(after(&image.source, "cid:")?).decode_utf8_lossy();
+        self.pictures.iter().enumerate().find_map(|(at, one)| Some((at, one.as_ref().filter(|one| one.content_id == id)?)))
     }
 
-    fn picture(&mut self, tag: &Tag) {
-        let (source, description) = (value(tag, "src").unwrap_or_default(), value(tag, "alt").unwrap_or_default());
-        let id = after(source, "cid:").map(|id| percent_encoding::percent_decode_str(id).decode_utf8_lossy());
-        let pictures = self.pictures;
-        let own = id.and_then(|id| {
-            pictures.iter().enumerate().find_map(|(at, one)| Some((at, one.as_ref().filter(|one| one.content_id == id)?)))
-        });
-        let is_embedded = |kind: &&str| after(source, "data:").and_then(|rest| after(after(rest, kind)?, ";base64,")).is_some();
-        if let Some((at, picture)) = own {
+    fn picture(&mut self, image: &Image) {
+        if let Some((at, picture)) = self.own_picture(image) {
             self.out.html.extend(["<img ", &picture.attribute]);
             self.out.shown.insert(at);
-        } else if PICTURE_TYPES.iter().any(is_embedded) {
+        } else if is_embedded(image) {
             self.out.html.push_str("<img");
-            self.attribute("src", source);
+            self.attribute("src", &image.source);
         } else {
             self.out.left_out += 1;
-            return self.text(description);
+            return self.text(&image.description);
         }
-        self.attribute("alt", description);
-        self.numbers(tag, &["width", "height"], 4_000);
+        self.attribute("alt", &image.description);
+        image.size.iter().for_each(|(name, value)| self.attribute(name, value));
         self.out.html.push('>');
     }
+}
+
+fn is_embedded(image: &Image) -> bool {
+    PICTURE_TYPES.iter().any(|kind| after(&image.source, "data:").and_then(|rest| after(after(rest, kind)?, ";base64,")).is_some())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::html::Parser;
 
     fn clean(html: &str) -> String {
         let logo = Picture { content_id: "logo@a".into(), attribute: "data-part=\"2\"".into() };
-        sanitise(html, &[None, Some(logo)]).expect("cheap").html
+        sanitise(&Parser::default().parse(html).expect("cheap"), &[None, Some(logo)]).html
     }
 
     #[test]
@@ -274,8 +203,8 @@ mod tests {
     #[test]
     fn depth_and_cost_are_bounded() {
         let deep = clean(&format!("{}退款", "<div>".repeat(20_000)));
-        assert_eq!(deep, format!("{}退款{}", "<div>".repeat(DEPTH_MAX), "</div>".repeat(DEPTH_MAX)));
-        assert!(sanitise(&format!("<b{}>", " a".repeat(100_000)), &[]).is_none());
-        assert!(sanitise(&"<b a b c>x</b> ".repeat(10_000), &[]).is_some());
+        assert_eq!(deep, format!("{}退款{}", "<div>".repeat(100), "</div>".repeat(100)));
+        assert!(Parser::default().parse(&format!("<b{}>", " a".repeat(100_000))).is_none());
+        assert!(Parser::default().parse(&"<b a b c>x</b> ".repeat(10_000)).is_some());
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::access::{Desk, done, files, hex, not_upgraded, port, unknown};
 use crate::compose::{self, Draft, Forwarded, Quote, TEXT_BYTES_MAX, is_address};
-use crate::html::Converter;
+use crate::html::{Document, Parser};
 use crate::mailbox::Mailbox;
 use crate::message::{Attachment, Message, one_line};
 use crate::post::{body, busy, too_large};
@@ -87,14 +87,14 @@ fn require(holds: bool, field: &str, detail: &'static str) -> Result<(), Problem
 }
 
 /// Sanitises a document, and adds `files` to the draft: in place if the document shows them, and otherwise attached.
-fn embed(draft: &mut Draft<'_>, html: Option<&str>, files: Vec<(Option<String>, Attachment)>) -> Option<String> {
+fn embed(draft: &mut Draft<'_>, html: Option<&Document>, files: Vec<(Option<String>, Attachment)>) -> Option<String> {
     let first = draft.pictures.len() + draft.attachments.len();
     let name = |at: usize| format!("picture-{}@tidegate.invalid", first + at);
     let picture = |(at, (id, file)): (usize, &(Option<String>, Attachment))| {
         picture_type(&file.bytes)?;
         Some(Picture { content_id: id.clone()?, attribute: format!("src=\"cid:{}\"", name(at)) })
     };
-    let clean = html.and_then(|html| sanitise(html, &files.iter().enumerate().map(picture).collect::<Vec<_>>()));
+    let clean = html.map(|html| sanitise(html, &files.iter().enumerate().map(picture).collect::<Vec<_>>()));
     for (at, (_, file)) in files.into_iter().enumerate() {
         match picture_type(&file.bytes).filter(|_| clean.as_ref().is_some_and(|clean| clean.shown.contains(&at))) {
             Some(kind) => draft.pictures.push((name(at), Attachment { media_type: kind.to_owned(), ..file })),
@@ -140,10 +140,11 @@ impl Written {
         let uploads = std::mem::take(&mut self.attachments).into_iter().map(decode).collect::<Result<Vec<_>, Problem>>()?;
         let mut draft = Draft { text: std::mem::take(&mut self.text), ..Draft::default() };
         let has_files = !uploads.is_empty();
-        draft.html = embed(&mut draft, self.html.as_deref(), uploads);
-        require(draft.html.is_some() == self.html.is_some(), "/html", "a tag or comment is too long")?;
-        if let Some(html) = draft.html.as_ref().filter(|_| draft.text.trim().is_empty()) {
-            draft.text = Converter::default().text(html).trim().to_owned();
+        let html = self.html.as_ref().and_then(|html| Parser::default().parse(html));
+        require(html.is_some() == self.html.is_some(), "/html", "a tag or comment is too long")?;
+        draft.html = embed(&mut draft, html.as_ref(), uploads);
+        if let Some(html) = html.filter(|_| draft.text.trim().is_empty()) {
+            draft.text = html.plain_text().text;
         }
         require(!draft.text.trim().is_empty() || has_files || self.forward, "/text", "write a text or attach a file")?;
         Ok(draft)
@@ -171,7 +172,7 @@ impl Written {
         require(chosen.is_none_or(|parts| parts.iter().all(exists)), "/forward_attachments", "no such attachment")?;
         let all = std::mem::take(&mut earlier.content_ids).into_iter().zip(std::mem::take(&mut earlier.attachments));
         let kept = all.zip(1..).filter(|(_, part)| chosen.is_none_or(|parts| parts.contains(part))).map(|(file, _)| file);
-        let html = embed(draft, earlier.html.as_deref(), kept.collect());
+        let html = embed(draft, earlier.html.as_ref(), kept.collect());
         draft.forwarded = Some(Forwarded::of(earlier, html));
         Ok(())
     }

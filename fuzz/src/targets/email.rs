@@ -1,6 +1,6 @@
 //! E-mail: the readers that we wrote around the libraries.
 
-use tidegate_email::internal::sanitised;
+use tidegate_email::internal::{sanitised, sanitised_mail};
 use tidegate_email::{Message, Quoting, read_authentication_results, unwrap_post};
 
 /// Any bytes as a message: parts, headers, charsets, HTML and quotes.
@@ -36,9 +36,15 @@ pub fn mail_post(data: &[u8]) {
 /// # Panics
 /// When a script, a handler, a style or a remote source survives, or a second pass changes the result.
 pub fn mail_html(data: &[u8]) {
-    const INERT: &str = "a b blockquote br caption code dd del div dl dt em h1 h2 h3 h4 h5 h6 hr i img ins li ol p pre s small span \
-                         strong sub sup table tbody td tfoot th thead tr u ul";
-    let Some(html) = sanitised(&String::from_utf8_lossy(data)) else { return };
+    check_html(&String::from_utf8_lossy(data), sanitised);
+    check_html(&String::from_utf8_lossy(data), sanitised_mail);
+    let _with_text = Message::parse(&[b"Content-Type: text/html; charset=utf-8\r\n\r\n", data].concat());
+}
+
+fn check_html(source: &str, sanitised: fn(&str) -> Option<String>) {
+    const INERT: &str = "a b blockquote br caption code dd del div dl dt em font h1 h2 h3 h4 h5 h6 hr i img ins li mark ol p pre s \
+                         small span strong sub sup table tbody td tfoot th thead tr u ul";
+    let Some(html) = sanitised(source) else { return };
     for after in html.split('<').skip(1) {
         let (tag, text) = after.split_once('>').unwrap_or_else(|| panic!("a tag is not closed: {html:?}"));
         let (name, mut attributes) = tag.split_at(tag.find(' ').unwrap_or(tag.len()));
@@ -50,7 +56,12 @@ pub fn mail_html(data: &[u8]) {
             let is_inert = match (name, key) {
                 ("a", " href") => starts(&["https://", "http://", "mailto:", "tel:"]),
                 ("img", " src") => starts(&["cid:", "data:image/png;", "data:image/jpeg;", "data:image/gif;", "data:image/webp;"]),
-                (_, " colspan" | " rowspan" | " start" | " width" | " height") => value.parse::<u16>().is_ok(),
+                ("font", " color") | ("mark", " data-color") => {
+                    ["red", "orange", "yellow", "green", "blue", "purple"].contains(&value)
+                }
+                ("ol" | "li", " type") => ["1", "a", "A", "i", "I"].contains(&value),
+                ("ol", " reversed") => value.is_empty(),
+                (_, " colspan" | " rowspan" | " start" | " value" | " width" | " height") => value.parse::<u16>().is_ok(),
                 (_, key) => [" alt", " dir", " rel"].contains(&key),
             };
             assert!(is_inert, "{key} of {name}: {html:?}");
