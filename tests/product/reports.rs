@@ -13,7 +13,7 @@ const WITHIN_S: u64 = 600;
 /// A column, and what one contact adds to it.
 type Column = (&'static str, fn(&Contact) -> u64);
 
-const SUMS: [Column; 16] = [
+const SUMS: [Column; 17] = [
     ("open", |c| (c.outcome.is_none() && c.starts_ms.is_none()).into()),
     ("contacts", |c| c.outcome.is_some().into()),
     ("offered", |c| is_offered(c).into()),
@@ -30,6 +30,7 @@ const SUMS: [Column; 16] = [
     ("connected", |c| (is_dialled(c) && c.not_connected.is_none()).into()),
     ("ai_handled", |c| (c.outcome.is_some() && c.ai_answers > 0).into()),
     ("ai_contained", |c| (is_offered(c) && c.ai_answers > 0 && c.transfers == 0).into()),
+    ("ai_confirmed", |c| (is_offered(c) && c.ai_answers > 0 && c.transfers == 0 && c.outcome == Some("served")).into()),
 ];
 /// Each rate with its numerator and denominator.
 const RATES: [[&str; 3]; 4] = [

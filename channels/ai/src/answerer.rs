@@ -6,23 +6,28 @@ use crate::answering::{Answer, Answering, Audience, FaqAnswer, Finding, Matching
 use crate::embedder::{Corpus, Embedder, Progress};
 use crate::library::{InternalExcerpt, Library};
 use crate::mind::{Faqs, Fault, Line, Mind, Question, Reply, Speaker};
+use crate::writer::{Evidence, Writer, spoken, with_citations};
 use std::future::ready;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_answers::dialogue::{Found, Mode};
-use tidegate_answers::internal::{EntryRef, Excerpt, Matches, Meanings, entries, entry_texts, match_entries};
-use tidegate_answers::text::is_han;
+use tidegate_answers::internal::{
+    CHOICES_MAX, EntryRef, Excerpt, Formula, Matches, Meanings, entries, entry_texts, follow_up, has_subject, match_entries,
+};
 use tidegate_model::port::BoxFuture;
-use tidegate_model_client::assist::{Costly, Line as Spoken, SOURCES_MAX, Source, suggest, summary};
+use tidegate_model_client::assist::{Costly, SOURCES_MAX, summary};
 use tidegate_model_client::client::{Client, NoAnswer};
 use tidegate_model_client::internal::{PictureError, describe};
-use tidegate_model_client::written::Outward;
 
 const WITHOUT_MODEL: Duration = Duration::from_secs(20);
 /// Added to the client's own limit, so that the client's error is the one reported.
 const BEYOND_MODEL: Duration = Duration::from_secs(5);
-/// Citations below one answer, and passages in a search.
+/// Passages in a search.
 const SHOWN_MAX: usize = 3;
+/// How far back a question's subject is looked for, in the customer's messages.
+const EARLIER_LINES_MAX: usize = 3;
+/// Passages of the earlier question that a model gets again.
+const KEPT_SOURCES: usize = 2;
 
 /// What an AI agent knows, and its models. Cheap to clone.
 #[derive(Clone, Default)]
@@ -37,24 +42,6 @@ pub struct Answerer {
     pub writer: Option<Writer>,
     /// Its vision model.
     pub vision: Option<Arc<Client>>,
-}
-
-/// A language model that writes answers from sources.
-#[derive(Clone)]
-pub struct Writer {
-    /// The model.
-    pub client: Arc<Client>,
-    /// What may reach a customer.
-    pub outward: Outward,
-    /// The mode of its answers, where their sources are not stricter.
-    pub least: Mode,
-}
-
-/// One source of a prompt.
-struct Evidence {
-    title: String,
-    found: Found,
-    excerpt: Option<Excerpt>,
 }
 
 impl Corpus for Faqs {
@@ -97,6 +84,45 @@ impl Answerer {
         (meanings, matching)
     }
 
+    /// Corrects what the question's own words have matched by what the customer said before.
+    fn read_in_context<'a>(&'a self, question: &Question, earlier: Option<&str>, matches: &mut Matches<'a>) {
+        let faqs = self.faqs.all();
+        let unanswered = question.before.iter().rev().take_while(|line| line.by == Speaker::Customer);
+        let burst = unanswered.fold(question.text.clone(), |burst, line| format!("{} {burst}", line.text));
+        if matches.sure.is_none() && !matches.is_denied && burst != question.text {
+            // An action needs a message of its own.
+            matches.sure = match_entries(faqs, &burst, None, SOURCES_MAX).sure.filter(|entry| entry.action.is_none());
+        }
+        let Some(meant) = earlier.and_then(|earlier| follow_up(faqs, earlier, &question.text)) else { return };
+        if matches.sure.is_some_and(|sure| sure.entry.id == meant.entry.id || sure.action.is_some()) {
+            return;
+        }
+        // The customer may have changed the subject, so they choose.
+        let others = matches.sure.take().map_or_else(|| matches.choices.clone(), |sure| vec![sure]);
+        matches.choices = first_then(meant, others).take(CHOICES_MAX).collect();
+        matches.nearest = first_then(meant, std::mem::take(&mut matches.nearest)).collect();
+    }
+
+    /// Puts the best sources of the earlier question before a model again, since "any exceptions?" names none.
+    async fn keep_sources<'a>(&'a self, earlier: &str, matches: &mut Matches<'a>, passages: &mut Vec<Excerpt>) {
+        if let Some(entry) = match_entries(self.faqs.all(), earlier, None, 1).nearest.first() {
+            matches.nearest.retain(|other| !std::ptr::eq(other.entry, entry.entry));
+            matches.nearest.insert(matches.nearest.len().min(KEPT_SOURCES), *entry);
+        }
+        if self.library.public_documents().is_empty() {
+            return;
+        }
+        let ([_, meanings], _) = self.meanings(earlier).await;
+        let kept = self.library.public.search(earlier, meanings, KEPT_SOURCES).await;
+        let is_same = |one: &Excerpt, other: &Excerpt| std::ptr::eq(one.passage(), other.passage());
+        let later = passages.split_off(passages.len().min(KEPT_SOURCES));
+        for excerpt in kept.into_iter().chain(later) {
+            if !passages.iter().any(|known| is_same(known, &excerpt)) {
+                passages.push(excerpt);
+            }
+        }
+    }
+
     async fn answer_publicly(&self, question: &Question, audience: Audience) -> Result<Answer, Fault> {
         let text = question.text.as_str();
         let mut matches = match_entries(self.faqs.all(), text, None, SOURCES_MAX);
@@ -106,17 +132,24 @@ impl Answerer {
             matches = match_entries(self.faqs.all(), text, of_entries.as_ref(), SOURCES_MAX);
         }
         let mut answer = Answer { matching, similarity: matches.similarity, ..Answer::default() };
+        let is_agent = audience == Audience::Agent;
+        if matches.is_denied && !is_agent {
+            return Ok(Answer { finding: Finding::Denied, ..answer });
+        }
+        let earlier = earlier_question(question);
+        self.read_in_context(question, earlier, &mut matches);
         if let Some(sure) = matches.sure {
             return Ok(Answer { finding: Finding::Entry(FaqAnswer::of(sure)), ..answer });
         }
-        let is_agent = audience == Audience::Agent;
-        let passages = if is_agent || self.writer.is_some() {
-            self.library.public.search(text, of_passages, SOURCES_MAX).await
-        } else {
-            Vec::new()
-        };
+        let mut passages = Vec::new();
+        if is_agent || self.writer.is_some() {
+            passages = self.library.public.search(text, of_passages, SOURCES_MAX).await;
+        }
         let draft = passages.iter().find(|one| is_agent && one.is_related).cloned();
         if let Some(writer) = &self.writer {
+            if let Some(earlier) = earlier {
+                self.keep_sources(earlier, &mut matches, &mut passages).await;
+            }
             match writer.write(&evidence(&matches, passages), question).await {
                 Ok((Some(finding), tokens)) => return Ok(Answer { finding, tokens, ..answer }),
                 Ok((None, tokens)) => answer.tokens = tokens,
@@ -132,6 +165,16 @@ impl Answerer {
         }
         Ok(answer)
     }
+}
+
+/// The customer's last message before this one that is about something.
+fn earlier_question(question: &Question) -> Option<&str> {
+    let said = question.before.iter().rev().filter(|line| line.by == Speaker::Customer).map(|line| line.text.as_str());
+    said.take(EARLIER_LINES_MAX).find(|text| has_subject(text) && Formula::of(text).is_none())
+}
+
+fn first_then<'a>(first: EntryRef<'a>, others: Vec<EntryRef<'a>>) -> impl Iterator<Item = EntryRef<'a>> {
+    std::iter::once(first).chain(others.into_iter().filter(move |other| other.title() != first.title()))
 }
 
 fn found_in(excerpt: &Excerpt) -> Found {
@@ -151,49 +194,6 @@ fn evidence(matches: &Matches<'_>, mut passages: Vec<Excerpt>) -> Vec<Evidence> 
     };
     let (related, others): (Vec<_>, Vec<_>) = passages.into_iter().partition(|one| one.is_related);
     related.into_iter().map(passage).chain(entries).chain(others.into_iter().map(passage)).collect()
-}
-
-/// The node writes the citations, so a model chooses no link.
-fn with_citations(text: &str, cited: &[Excerpt]) -> String {
-    let mut lines = vec![text.to_owned()];
-    for citation in cited.iter().map(|excerpt| excerpt.citation(text.contains(is_han))) {
-        if lines.len() <= SHOWN_MAX && !lines.contains(&citation) {
-            lines.push(citation);
-        }
-    }
-    lines.join("\n\n")
-}
-
-fn spoken(line: &Line) -> Spoken<'_> {
-    match line.by {
-        Speaker::Customer => Spoken::Customer(&line.text),
-        Speaker::Agent => Spoken::House(&line.text),
-    }
-}
-
-impl Writer {
-    /// The answer, unless it cites nothing, and its tokens.
-    async fn write(&self, evidence: &[Evidence], question: &Question) -> Result<(Option<Finding>, u32), Fault> {
-        // Two sources may have one name, so the answer comes back with their places.
-        let places: Vec<String> = (0..evidence.len()).map(|place| place.to_string()).collect();
-        let sources: Vec<_> =
-            places.iter().zip(evidence).map(|(id, one)| Source { id, title: &one.title, text: &one.found.text }).collect();
-        let lines: Vec<_> = question.before.iter().map(spoken).chain([Spoken::Customer(&question.text)]).collect();
-        let drafted = suggest(&self.client, &sources, &lines, &self.outward).await.map_err(|error| match error {
-            NoAnswer::Busy { again } => Fault::Busy(again),
-            NoAnswer::Late => Fault::Slow,
-            error => Fault::Failed(error.to_string()),
-        })?;
-        let finding = drafted.value.and_then(|draft| {
-            let used: Vec<_> = draft.sources.iter().filter_map(|place| evidence.get(place.parse::<usize>().ok()?)).collect();
-            let cited: Vec<_> = used.iter().filter_map(|one| one.excerpt.clone()).collect();
-            let mode = used.iter().map(|one| one.found.mode).fold(self.least, Mode::max);
-            // An entry names the answer before a document does, so that the mode of its intent applies.
-            let named = used.iter().min_by_key(|one| one.excerpt.is_some())?.found.clone();
-            Some(Finding::Written(Found { text: with_citations(draft.text.draft(), &cited), mode, ..named }, cited))
-        });
-        Ok((finding, u32::try_from(drafted.usage.total).unwrap_or(u32::MAX)))
-    }
 }
 
 impl Answering for Answerer {

@@ -44,6 +44,10 @@ pub enum Finding {
     Passage(Found, Excerpt),
     /// One to three entries that may be meant, best first.
     Choices(Vec<FaqAnswer>),
+    /// The language model says that a person must take over.
+    HandOver,
+    /// The question denies what its nearest entry is about, so that entry would be the wrong answer.
+    Denied,
     /// Nothing is related.
     #[default]
     Nothing,
@@ -118,7 +122,7 @@ impl Answer {
         let found = match self.finding {
             Finding::Entry(entry) => Some(entry.into_found()),
             Finding::Written(found, _) | Finding::Passage(found, _) => Some(found),
-            Finding::Choices(_) | Finding::Nothing => None,
+            Finding::Choices(_) | Finding::HandOver | Finding::Denied | Finding::Nothing => None,
         };
         Reply { found, tokens: self.tokens }
     }

@@ -14,6 +14,8 @@ pub struct ClassRules {
     pub is_people_only: bool,
     /// Whether every node can log choices, forms, tool calls and pictures.
     pub logs_steps: bool,
+    /// Whether every node can log turns.
+    pub logs_turns: bool,
 }
 
 /// The server's side of a seat.

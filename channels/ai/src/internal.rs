@@ -8,15 +8,16 @@ use tidegate_model::QueueName;
 use tidegate_model::port::PortError;
 use tokio::sync::watch;
 
-pub use crate::answerer::{Answerer, Writer};
+pub use crate::answerer::Answerer;
 pub use crate::answering::{Answer, Answering, Audience, FaqAnswer, Finding, Matching, PlainMind};
 pub use crate::choices::{Choices, Chosen, OpenChoices, escape_markdown};
 pub use crate::embedder::Embedder;
 pub use crate::hooks::{ClassRules, Hooks};
 pub use crate::jobs::PROPOSING;
-pub use crate::letter::{essence, has_several_matters, without_subject};
+pub use crate::letter::{asks_for_action, essence, has_several_matters, without_subject};
 pub use crate::library::{InternalExcerpt, Library};
 pub use crate::services::{ArgumentInfo, LogNote, Note, Services, ToolInfo, ToolOutcome, ToolRequest};
+pub use crate::writer::Writer;
 
 /// Like [`rim::serve`], for an agent whose settings change while it serves.
 ///

@@ -5,7 +5,7 @@ use crate::mind::{Fault, Question, Speaker};
 use crate::services::{Services, ToolOutcome, ToolRequest};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_answers::dialogue::Found;
+use tidegate_answers::dialogue::{Found, Reason};
 use tidegate_answers::internal::{Action, entries, match_entries};
 use tidegate_model::ConversationId;
 use tidegate_model::file::FileHash;
@@ -19,6 +19,8 @@ use tokio::time::timeout;
 const JOB_MAX: Duration = Duration::from_secs(120);
 /// A provider's transcription of a voice message is a message of its own.
 const TRANSCRIPTION_WITHIN: Duration = Duration::from_secs(3);
+/// How long the rest of a turn is awaited.
+const BURST_GAP: Duration = Duration::from_secs(2);
 /// The instructions with which a model is asked to propose a tool call.
 pub const PROPOSING: &str = "Decide whether the customer's last message asks for what one of the tools does. If so, call that tool, with \
                          only the arguments that the customer has given. Otherwise call no tool, and reply with the word none.";
@@ -39,6 +41,8 @@ pub(crate) enum Job {
         is_chinese: bool,
     },
     AwaitTranscription,
+    /// Waits for the rest of a turn. Then it gives back the choices of a look-up that was unsure, if there was one.
+    Pause(Option<Vec<FaqAnswer>>),
     /// Whether this message answers a tool's question.
     Confirmation(u32),
 }
@@ -55,6 +59,8 @@ pub(crate) enum Output {
     Description(Option<String>),
     Tool(ToolOutcome),
     Confirmation(Option<ToolOutcome>),
+    Paused,
+    HandOver(Reason),
     Failed,
 }
 
@@ -75,10 +81,14 @@ pub(crate) async fn ask(
         Finding::Entry(entry) => return Ok((Output::Answer(entry.found, entry.action), answer.tokens)),
         Finding::Written(found, _) | Finding::Passage(found, _) => Output::of(Some(found)),
         Finding::Choices(entries) => Output::Unsure(entries),
+        Finding::Denied => return Ok((Output::HandOver(Reason::Misses), answer.tokens)),
+        Finding::HandOver => Output::HandOver(Reason::Asked),
         Finding::Nothing => Output::of(None),
     };
     let Some(services) = services else { return Ok((output, answer.tokens)) };
     let (proposed, tokens) = timeout(mind.timeout(), proposal(services, question)).await.map_err(|_| Fault::Slow)??;
+    // This request had no sources, so its wish to hand over does not overrule an answer from them.
+    let proposed = proposed.filter(|proposed| !matches!((proposed, &output), (Output::HandOver(_), Output::Answer(..))));
     Ok((proposed.unwrap_or(output), answer.tokens.saturating_add(tokens)))
 }
 
@@ -97,7 +107,10 @@ async fn proposal(services: Arc<dyn Services>, question: Question) -> Result<(Op
     }
     prompt.customer(&question.text);
     let (act, usage) = propose(&writer.client, &prompt, &toolbox).await.map_err(|error| Fault::Failed(error.to_string()))?;
-    let output = act.filter(|act| act.name != HANDOFF).map(|act| {
+    let output = act.map(|act| {
+        if act.name == HANDOFF {
+            return Output::HandOver(Reason::Asked);
+        }
         // Rewording a question must not get round the mode of the entry that starts the same tool.
         let action = Action::Tool(act.name.clone());
         let starters = entries(answerer.faqs.all()).filter(|one| one.action == Some(&action)).map(|one| Found::of(one.entry));
@@ -122,6 +135,10 @@ impl Job {
                 Self::AwaitTranscription => {
                     tokio::time::sleep(TRANSCRIPTION_WITHIN).await;
                     Output::Description(None)
+                }
+                Self::Pause(entries) => {
+                    tokio::time::sleep(BURST_GAP).await;
+                    entries.map_or(Output::Paused, Output::Unsure)
                 }
                 Self::Describe { .. } if !mind.sees_pictures() => Output::Description(None),
                 Self::Describe { file, is_chinese } => {

@@ -1,5 +1,7 @@
 //! The question in an e-mail: its text without greeting, sign-off and signature. The text begins with the subject, if there is one.
 
+use tidegate_answers::internal::Act;
+
 const GREETINGS: [&str; 14] = [
     "hi",
     "hello",
@@ -115,6 +117,25 @@ pub fn essence(text: &str) -> String {
     let kept: Vec<&str> = lines[..end].iter().map(|line| without_thanks(without_greeting(line))).collect();
     let paragraphs = kept.split(|line| line.is_empty()).filter(|lines| !lines.is_empty());
     paragraphs.map(|lines| lines.join("\n")).collect::<Vec<_>>().join("\n\n")
+}
+
+/// The lines at the end of a letter that [`essence`] takes for its signature.
+pub(crate) fn signature(text: &str) -> Vec<String> {
+    let essence = essence(text);
+    let lines = text.lines().map(str::trim).filter(|line| !line.is_empty()).rev();
+    let after_essence = lines.take_while(|line| !essence.lines().any(|kept| !kept.is_empty() && line.contains(kept)));
+    after_essence.filter(|line| !essence.is_empty() && !is_sign_off(line)).map(str::to_owned).collect()
+}
+
+/// The text without the lines that are known to say nothing: a mail program's footer, and the `signature` of the sender's last letter.
+pub(crate) fn without_signature(text: &str, signature: &[String]) -> String {
+    let lines = text.lines().map(str::trim).filter(|line| !is_footer(line) && !signature.iter().any(|known| known == line));
+    lines.collect::<Vec<_>>().join("\n")
+}
+
+/// Whether the essence of a letter wants something done, so that instructions are no answer.
+pub fn asks_for_action(essence: &str) -> bool {
+    !matches!(Act::of(without_subject(essence).unwrap_or(essence)), Act::Question | Act::Remark)
 }
 
 /// The essence of a letter without its first line, if that may be a subject that only names the matter.

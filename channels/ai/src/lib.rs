@@ -22,6 +22,7 @@ mod conversation_review;
 mod embedder;
 pub mod explain;
 pub mod gate;
+mod grounding;
 mod hooks;
 #[doc(hidden)]
 pub mod internal;
@@ -35,6 +36,7 @@ pub mod overseer;
 pub mod rim;
 mod services;
 mod talk;
+mod writer;
 
 pub use machine::AiAgent;
 pub use mind::{Faqs, Learnt, Mind, Modes};

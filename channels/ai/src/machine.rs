@@ -167,8 +167,9 @@ impl Machine {
         self.talks.get(&conversation).is_some_and(Talk::is_unanswered)
     }
 
-    pub(crate) fn set_services(&mut self, conversation: ConversationId, services: Option<Arc<dyn Services>>) {
+    pub(crate) fn set_services(&mut self, conversation: ConversationId, services: Option<Arc<dyn Services>>, logs_turns: bool) {
         if let Some(talk) = self.talks.get_mut(&conversation) {
+            talk.logs_turns = logs_turns && services.is_some();
             talk.services = services;
         }
     }

@@ -225,7 +225,8 @@ pub(crate) async fn run(
                 Came::Job(conversation, _, number, output) => machine.finished(now(), conversation, number, output),
                 Came::Logged(conversation, _, n) => machine.logged(now(), conversation, n),
                 Came::Class(conversation, class, rules) => {
-                    machine.set_services(conversation, hooks.as_ref().filter(|_| rules.logs_steps).map(|hooks| hooks.services()));
+                    let services = hooks.as_ref().filter(|_| rules.logs_steps).map(|hooks| hooks.services());
+                    machine.set_services(conversation, services, rules.logs_turns);
                     machine.class_with_rules(now(), conversation, class, rules.idle_limit, rules.is_people_only);
                 }
                 Came::Rested(conversation) => machine.rested(now(), conversation),

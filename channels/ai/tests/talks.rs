@@ -12,6 +12,7 @@ use tidegate_answers::dialogue::{Found, Mode, Patience};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::output::{HandOver, Item, Outcome, Presence, Wake};
 use tidegate_model::port::{OpenClaim, SeatSnapshot, TranscriptItem};
+use tidegate_model::provider::Undelivered;
 use tidegate_model::record::Exit;
 use tidegate_model::{ClaimId, ClassName, ContactId, ConversationId, Millis, QueueName, SeatId, Timestamp};
 
@@ -302,5 +303,53 @@ fn a_visitor_who_has_left_an_address_and_does_not_see_the_answer_gets_a_person()
         }
         assert_eq!(thread.items.last().map(|item| item.item), Some(last), "{notes:?}");
         assert_eq!(thread.said(Item::FromSeat { seat: SEAT }).len(), answers, "{notes:?}");
+    }
+}
+
+/// Plays a conversation on a channel with or without an address until it is over. Only "known" has an answer.
+fn until_over(has_address: bool, question: &str, is_delivered: bool) -> Thread {
+    let mut thread = Thread::assigned();
+    if has_address {
+        thread.add(Item::Address, "oWei");
+    }
+    thread.add(Item::FromCustomer, question);
+    let mut machine = thread.machine();
+    let mut now = NOW;
+    while !thread.is_over {
+        while let Some(act) = machine.poll(now) {
+            match act {
+                Act::Command(Some(_), command) => {
+                    thread.carry_out(&mut machine, now, &command);
+                    if !is_delivered && matches!(command, Command::Say(..)) {
+                        let n = thread.add(Item::Undelivered { n: thread.items.len() as u32, why: Undelivered::Account }, "");
+                        machine.wake(now, TALK, n);
+                    }
+                }
+                Act::Page(_, after) => machine.page(now, TALK, Ok(&thread.items[after as usize..])),
+                Act::Ask(_, number, asked) => {
+                    machine.answered(now, TALK, number, Ok(if asked.text == "known" { found("known") } else { Reply::default() }));
+                }
+                Act::Class(_) => machine.class(now, TALK, None),
+                _ => {}
+            }
+        }
+        now.0 += 60_000;
+        assert!(now.0 < 1_000_000, "it never ends: {:?}", thread.items);
+    }
+    thread
+}
+
+#[test]
+fn what_is_owed_goes_to_a_person_who_can_still_reach_the_customer() {
+    let timed_out = Item::Ended { exit: Exit::TimedOut };
+    for (has_address, question, is_delivered, last) in [
+        (true, "杯盖能单独买吗", true, Item::Transferred),
+        (true, "known", false, Item::Transferred),
+        (true, "known", true, timed_out),
+        (true, "在吗", true, timed_out),
+        (false, "杯盖能单独买吗", true, timed_out),
+    ] {
+        let thread = until_over(has_address, question, is_delivered);
+        assert_eq!(thread.items.last().map(|item| item.item), Some(last), "{question}: {:?}", thread.items);
     }
 }

@@ -175,10 +175,22 @@ impl Answers {
         Reply { candidates: vec![Candidate { entry, confidence }], sure }
     }
 
+    fn subject(&self, entry: usize) -> &Subject {
+        let questions = self.faq.entries()[entry].questions.iter();
+        self.subjects[entry].get_or_init(|| Subject::new(questions.map(|question| self.words.applied(question))))
+    }
+
+    /// If the entry is this FAQ's and has all that `text` is about: how many of its key words `earlier` has, and `text` lacks.
+    pub(crate) fn continues(&self, entry: &Entry, earlier: &str, text: &str) -> Option<usize> {
+        let subject = self.subject(self.faq.entries().iter().position(|own| std::ptr::eq(own, entry))?);
+        let text = self.words.applied(text);
+        let both = format!("{},{text}", self.words.applied(earlier));
+        subject.covers(&text).then(|| subject.key_words_in(&both) - subject.key_words_in(&text))
+    }
+
     /// Confidence in an entry, and whether it is the answer. A near miss stays a candidate, well below the threshold.
     fn checked(&self, entry: usize, plain: &str, confidence: f64, sure: bool) -> (f64, bool) {
-        let subject = || Subject::new(self.faq.entries()[entry].questions.iter().map(|question| self.words.applied(question)));
-        if sure && self.subjects[entry].get_or_init(subject).is_missed_by(plain) {
+        if sure && self.subject(entry).is_missed_by(plain) {
             return (confidence.min(self.threshold()) / 2.0, false);
         }
         (confidence, sure)

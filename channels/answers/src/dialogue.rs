@@ -9,10 +9,13 @@
 //! whatever takes its time. It refuses to know seats, queues and clocks: whoever drives it sends what is said here, and transfers; the place in the queue and the
 //! transcript stay with the conversation.
 
+use crate::act::Act;
 use crate::answer::Answers;
 use crate::faq::Entry;
-use crate::signals::{Language, Mood, Signals, Topic, is_only_solved};
-use crate::text::plain;
+use crate::formula::Formula;
+use crate::matching::{has_subject, is_denied};
+use crate::signals::{Language, Mood, Signals, Topic, is_solved};
+use crate::steering::{ANYTHING_ELSE, GOODBYE, HOW_CAN_I_HELP};
 
 /// When a machine gives up, at the latest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -248,8 +251,8 @@ impl Dialogue {
     /// The customer wrote, and a FAQ answers.
     pub fn hear(&mut self, answers: &Answers, text: &str) -> Turn {
         self.listen(text).unwrap_or_else(|| {
-            let reply = answers.ask(text);
-            self.reply(text, reply.answer().map(Found::of))
+            let entry = answers.ask(text).answer().filter(|entry| has_subject(text) && !is_denied(text, entry));
+            self.reply(text, entry.filter(|_| Formula::of(text).is_none()).map(Found::of))
         })
     }
 
@@ -268,7 +271,7 @@ impl Dialogue {
         if signals.mood == Mood::Angry {
             return Some(self.hand_over(Reason::Mood));
         }
-        if is_only_solved(text) {
+        if is_solved(text) {
             return Some(Turn::End { text: self.words("Glad to hear that. Goodbye!", "很高兴能帮到您，再见！") });
         }
         None
@@ -318,13 +321,26 @@ impl Dialogue {
             let text = self.words(&found.text, &found.text);
             return self.unless_long(text, source);
         }
-        if is_polite(text) {
-            let text = self.words("What can I do for you?", "请问有什么可以帮您？");
-            return self.unless_long(text, None);
-        }
+        let [english, chinese] = match Formula::of(text) {
+            None => return self.count_miss(text),
+            Some(Formula::Farewell | Formula::No | Formula::Solved) => GOODBYE,
+            Some(Formula::Thanks) => ANYTHING_ELSE,
+            Some(Formula::Greeting | Formula::Yes | Formula::Wordless) => HOW_CAN_I_HELP,
+        };
+        let text = self.words(english, chinese);
+        self.unless_long(text, None)
+    }
+
+    /// Nothing answers the message, so a guess at its act can only bring a person sooner.
+    pub(crate) fn count_miss(&mut self, text: &str) -> Turn {
         self.misses = self.misses.saturating_add(1);
-        if Signals::of(text).mood == Mood::Unhappy {
-            return self.hand_over(Reason::Mood);
+        match Act::of(text) {
+            _ if Formula::of(text).is_some() => {}
+            Act::Person => return self.hand_over(Reason::Asked),
+            Act::Danger => return self.hand_over(Reason::Topic(Topic::Danger)),
+            Act::Complaint => return self.hand_over(Reason::Mood),
+            _ if Signals::of(text).mood == Mood::Unhappy => return self.hand_over(Reason::Mood),
+            Act::Question | Act::Request | Act::Remark | Act::Satisfied => {}
         }
         if self.misses >= self.patience.misses_max {
             return self.hand_over(Reason::Misses);
@@ -386,13 +402,4 @@ impl Dialogue {
         }
         summary
     }
-}
-
-/// Greetings and thanks: no question, so no miss.
-fn is_polite(text: &str) -> bool {
-    const WORDS: &str = " 你好 您好 在吗 在么 早上好 下午好 晚上好 哈喽 嗨 好的 好 嗯 谢谢 谢谢你 谢谢您 感谢 多谢 好的谢谢 没有了 没了 再见 拜拜 知道了 明白了 hello hi hey ok okay thanks \
-        thank_you thanks_a_lot ok_thanks great bye goodbye no no_thanks that's_all good_morning good_afternoon yes ";
-    let plain = plain(text);
-    let bare = plain.trim_matches(|letter: char| !letter.is_alphanumeric()).replace([' ', ','], "_");
-    !bare.is_empty() && WORDS.contains(&format!(" {bare} "))
 }

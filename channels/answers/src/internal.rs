@@ -2,11 +2,13 @@
 
 pub use crate::review::coaching::{Coaching, coaching};
 
+pub use crate::act::{Act, has_question_word};
 pub use crate::faq::action::{Action, actions, add_entries};
-pub use crate::matching::{CHOICES_MAX, EntryRef, Matches, entries, entry_texts, match_entries};
+pub use crate::formula::Formula;
+pub use crate::matching::{CHOICES_MAX, EntryRef, Matches, entries, entry_texts, follow_up, has_subject, match_entries};
 pub use crate::passages::{Document, Excerpt, Passage, PassageIndex, Splitter};
 pub use crate::rank::{Meanings, Thresholds, Vector};
-pub use crate::steering::{DID_YOU_MEAN, NO_ANSWER, Steering};
+pub use crate::steering::{ANYTHING_ELSE, DID_YOU_MEAN, GOODBYE, HOW_CAN_I_HELP, NO_ANSWER, Steering};
 
 /// Builds the index that [`match_entries`] would build at its first question.
 pub fn prepare_matching(answers: &crate::answer::Answers) {
@@ -26,5 +28,5 @@ pub fn requests_person(text: &str) -> bool {
 /// Guided forms, and their readers of answers.
 pub mod form {
     pub use crate::form::{Context, Coverage, Ending, Event, FILE_BYTES_MAX, Finding, Form, Forms, Outcome, Prompt, State, Step};
-    pub use crate::form::{Summary, Text, read_choice, read_yes_no};
+    pub use crate::form::{Summary, Text, after_marker, in_digits, read_choice, read_yes_no};
 }

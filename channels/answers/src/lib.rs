@@ -15,6 +15,7 @@
 //! to know files, sockets, conversations' owners and every other crate of the house, so that it can be used alone.
 #![forbid(unsafe_code)]
 
+mod act;
 pub mod answer;
 pub mod classify;
 pub mod containment;
@@ -22,6 +23,7 @@ pub mod dialogue;
 pub mod faq;
 pub mod find;
 mod form;
+mod formula;
 #[doc(hidden)]
 pub mod internal;
 pub mod judge;

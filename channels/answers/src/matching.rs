@@ -4,6 +4,7 @@ use crate::answer::Answers;
 use crate::faq::Entry;
 use crate::faq::action::Action;
 use crate::rank::{Meanings, best};
+use crate::subject::{denies, has_content};
 use crate::text::{is_han, plain};
 use std::sync::Arc;
 
@@ -11,6 +12,8 @@ use std::sync::Arc;
 pub const CHOICES_MAX: usize = 3;
 /// A choice has at least this share of the best one's score.
 const CHOICE_SHARE_MIN: f64 = 0.4;
+/// How far down a follow-up is looked for.
+const FOLLOW_UP_ROWS: usize = 4;
 /// More phrasings hardly move an entry's mean vector.
 const EMBEDDED_PHRASINGS_MAX: usize = 16;
 
@@ -30,6 +33,8 @@ pub struct Matches<'a> {
     pub sure: Option<EntryRef<'a>>,
     /// Whether embeddings could not change `sure`.
     pub is_final: bool,
+    /// Whether the text denies what its nearest entry is about, as "don't cancel my order" does. Then nothing is sure.
+    pub is_denied: bool,
     /// The entries that may be meant, best first. None for an unrelated text.
     pub choices: Vec<EntryRef<'a>>,
     /// The entries that have anything in common with it, best first.
@@ -89,6 +94,10 @@ pub fn match_entries<'a>(faqs: &'a [Arc<Answers>], text: &str, meanings: Option<
     // A classifier that was trained on many phrasings beats embeddings.
     let is_final = exact.is_some() || reply.is_some_and(|(_, is_trained)| is_trained);
     let mut matches = Matches { sure: exact.or(by_words), is_final, nearest, ..Matches::default() };
+    // "Why not?" is like many questions, and about none.
+    if exact.is_none() && !has_content(&asked) {
+        return Matches { nearest: matches.nearest, ..Matches::default() };
+    }
     let Some(first) = ranked.first() else { return matches };
     let mut is_excluded = !is_final && unanswered(faqs).any(is_asked);
     if let Some((meanings, cosine)) = meanings.zip(first.cosine).filter(|_| !is_final) {
@@ -106,7 +115,26 @@ pub fn match_entries<'a>(faqs: &'a [Arc<Answers>], text: &str, meanings: Option<
             matches.choices.push(one.found);
         }
     }
+    matches.is_denied = matches.sure.or(matches.choices.first().copied()).is_some_and(|found| is_denied(text, found.entry));
+    matches.sure = matches.sure.filter(|_| !matches.is_denied);
     matches
+}
+
+/// Whether a text says what it is about.
+pub fn has_subject(text: &str) -> bool {
+    has_content(&plain(text))
+}
+
+pub(crate) fn is_denied(text: &str, entry: &Entry) -> bool {
+    denies(&plain(text), entry.questions.iter().map(|question| plain(question)))
+}
+
+/// The entry that `text` means if it goes on from `earlier`: "do I pay postage?" after "how do I return it?".
+pub fn follow_up<'a>(faqs: &'a [Arc<Answers>], earlier: &str, text: &str) -> Option<EntryRef<'a>> {
+    let answered = match_entries(faqs, earlier, None, 0).sure;
+    let nearest = rank(faqs, &format!("{earlier} {text}"), None, FOLLOW_UP_ROWS).into_iter().map(|one| one.found);
+    let mut others = nearest.filter(|one| has_subject(text) && answered.is_none_or(|answered| answered.entry.id != one.entry.id));
+    others.find(|one| faqs.iter().any(|faq| faq.continues(one.entry, earlier, text).is_some_and(|shared| shared > 0)))
 }
 
 fn rank<'a>(faqs: &'a [Arc<Answers>], text: &str, meanings: Option<&Meanings>, rows: usize) -> Vec<Scored<'a>> {

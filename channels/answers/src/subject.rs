@@ -18,6 +18,13 @@ static FUNCTION_WORDS: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
 });
 /// Function words that are left out, so that a greeting does not hide that two texts are worded alike.
 const COURTESIES: [&str; 10] = ["hi", "hello", "hey", "please", "thanks", "请问", "你好", "您好", "谢谢", "亲"];
+/// What denies the next content word. Inability is left out: "I cannot track it" still asks how to.
+const DENIALS: [&str; 21] = [
+    "not", "no", "never", "don't", "dont", "doesn't", "didn't", "isn't", "wasn't", "hasn't", "haven't", "didnt", "wasnt", "isnt",
+    "不", "不用", "不必", "无需", "没", "别", "未",
+];
+/// Chinese words in which one of those denies nothing.
+const NOT_DENIALS: [&str; 11] = ["要不", "不能", "不了", "不会", "不到", "不知道", "不好意思", "别的", "别人", "区别", "特别"];
 /// Characters of the longest Chinese function word.
 const FUNCTION_CHARS_MAX: usize = 3;
 /// Percent of an entry's key words that a question about something unknown must lack to be a near miss.
@@ -74,6 +81,17 @@ impl Subject {
             || (has_few && self.phrasings.iter().any(|phrasing| self.is_substitution(&question, phrasing)))
     }
 
+    /// Whether the phrasings have every content word of a plain text.
+    pub(crate) fn covers(&self, plain: &str) -> bool {
+        content(&words(plain)).all(|word| self.known.contains(&word))
+    }
+
+    /// How many content words of a plain text are among the key words.
+    pub(crate) fn key_words_in(&self, plain: &str) -> usize {
+        let words: BTreeSet<Word> = content(&words(plain)).collect();
+        self.key.iter().filter(|word| words.contains(word)).count()
+    }
+
     /// Whether the question is the phrasing with one part, at most half of it, replaced by something that the entry never mentions.
     fn is_substitution(&self, question: &[Word], phrasing: &[Word]) -> bool {
         let head = question.iter().zip(phrasing).take_while(|(a, b)| a == b).count();
@@ -94,6 +112,40 @@ pub(crate) fn content_features(plain: &str) -> (BTreeSet<Feature>, Vec<Feature>)
     let whole = content(&words).filter(|word| !is_han(word.stem[0])).map(|word| of_stem(&word.stem));
     let whole = whole.chain(pairs.map(|pair| of_pair([pair[0].stem[0], pair[1].stem[0]]))).collect();
     (content(&words).map(|word| of_stem(&word.stem)).collect(), whole)
+}
+
+/// Whether the question denies something that the phrasings are about, and that none of them denies. All are plain texts.
+pub(crate) fn denies(question: &str, phrasings: impl Iterator<Item = String>) -> bool {
+    let mut denied = denied_words(question);
+    let mut known = BTreeSet::new();
+    for phrasing in phrasings.take(if denied.is_empty() { 0 } else { usize::MAX }) {
+        denied = &denied - &denied_words(&phrasing);
+        known.extend(content(&words(&phrasing)));
+    }
+    !denied.is_disjoint(&known)
+}
+
+/// The first content word after each denial, within its clause.
+fn denied_words(plain: &str) -> BTreeSet<Word> {
+    let text = NOT_DENIALS.iter().fold(plain.to_owned(), |text, word| text.replace(word, ","));
+    let is_in_word = |letter: Option<char>| letter.is_some_and(|letter| letter.is_ascii_alphanumeric() || letter == '\'');
+    let mut denied = BTreeSet::new();
+    for clause in text.split([',', '.', ';', '!', '?']) {
+        for (at, denial) in DENIALS.iter().flat_map(|denial| clause.match_indices(denial)) {
+            let before = clause[..at].chars().next_back();
+            let rest = &clause[at + denial.len()..];
+            let after = rest.chars().next();
+            // 要不要 and 有没有 ask.
+            let is_denial = if denial.is_ascii() { !is_in_word(before) && !is_in_word(after) } else { before != after };
+            denied.extend(content(&words(rest)).next().filter(|_| is_denial));
+        }
+    }
+    denied
+}
+
+/// Whether a plain text has a content word.
+pub(crate) fn has_content(plain: &str) -> bool {
+    content(&words(plain)).next().is_some()
 }
 
 fn content(words: &[Word]) -> impl Iterator<Item = Word> {

@@ -32,7 +32,7 @@ const OF_CONTACTS = {
   headlines: [counted("contacts"), level, abandonment, asa, aht, csat],
   columns: [
     ...counts("contacts", "offered", "answered", "abandoned", "missed", "cancelled"), level, abandonment, asa, aht, counted("transfers"), csat,
-    share("ai_containment", 1), ...counts("tickets", "open"),
+    share("ai_containment", 1), ...counts("ai_confirmed", "ai_assumed", "ai_unanswered", "tickets", "open"),
   ],
 };
 const [first, next, resolution] = [timed("first_response_p50_s", -1), timed("next_response_p50_s", -1), timed("resolution_p50_s", -1)];

@@ -13,7 +13,7 @@ use tidegate_model::policy::Target;
 use tidegate_model::record::{Direction, Exit};
 use tidegate_model::{AccountId, ContactId, Millis, QueueName, ReasonName, SeatId, TenantId, Timestamp};
 use tidegate_outcomes::internal::{counted_exit, record_as};
-use tidegate_outcomes::{Counts, Judged, Known, Passage};
+use tidegate_outcomes::{Automation, Counts, Judged, Known, Passage};
 
 /// Contacts that one report may cover.
 const CONTACTS_MAX: u64 = 10_000_000;
@@ -166,6 +166,10 @@ pub struct Metrics {
     pub cancelled: u64,
     /// Offered contacts that ended without a reply to the customer.
     pub missed: u64,
+    /// Contained contacts whose customer said that it is solved.
+    pub ai_confirmed: u64,
+    /// Missed contacts that only AI agents had.
+    pub ai_unanswered: u64,
     /// Calls abandoned in a keypad menu.
     pub abandoned_in_menu: u64,
     /// Contacts that agents or campaigns began.
@@ -376,7 +380,7 @@ impl Builder<'_> {
         let sql = format!(
             "SELECT {subject}, began_ms, ticket_due_ms, ended_ms, outcome, requested_ms, assigned_ms, queue, automation, returned_ms,
                     solved, satisfied, recommends, disposition, reason, direction, is_call, is_waiting,
-                    {WAS_ANSWERED}, {BEGAN_ANSWERED}, account, {part}
+                    {WAS_ANSWERED}, {BEGAN_ANSWERED}, account, {part}, closed_by_timer, by_ai
              FROM contact WHERE {}",
             wanted.sql
         );
@@ -440,6 +444,9 @@ impl Builder<'_> {
             }
             if direction == Direction::Inbound {
                 metrics.judged.record(&known, automation);
+                let has_said_so = solved.unwrap_or(exit == Exit::Served && row.int(26) == 0 && row.int(27) > 0);
+                metrics.ai_confirmed += u64::from(automation == Automation::Contained && has_said_so);
+                metrics.ai_unanswered += u64::from(automation == Automation::Unserved && exit == Exit::Missed);
             }
             metrics.judged.surveys.score(answers.into_iter().flatten());
             metrics.add_disposition(ReasonName(row.int(13)));

@@ -45,6 +45,10 @@ pub enum Annotation {
     VideoSignal,
     /// What an outbound campaign sent to the customer, or learned from them, as a JSON object.
     Campaign,
+    /// An AI agent's turn, after which the customer's last question has an answer. A JSON object, whose `kind` says what the turn was.
+    AiAnswered,
+    /// The same, where it has none. Nothing that was said so far counts as a reply, so a contact that ends now is missed.
+    AiUnanswered,
 }
 
 impl Annotation {
@@ -64,6 +68,8 @@ impl Annotation {
         Self::VideoStarted,
         Self::VideoSignal,
         Self::Campaign,
+        Self::AiAnswered,
+        Self::AiUnanswered,
     ];
 
     /// The first version of the deciding code that takes this kind. Older nodes cannot read it, so check before logging one.
@@ -74,6 +80,7 @@ impl Annotation {
             Self::ToolCall | Self::Form | Self::Picture | Self::Choices | Self::Verified => crate::internal::since::AI_STEPS,
             Self::CallRecord | Self::Video | Self::VideoStarted | Self::VideoSignal => crate::internal::since::CALL_DETAILS,
             Self::Campaign => crate::internal::since::CAMPAIGNS,
+            Self::AiAnswered | Self::AiUnanswered => crate::internal::since::AI_TURNS,
         }
     }
 

@@ -76,7 +76,7 @@ fn shown(answer: Answer, mode_of: impl Fn(&Found) -> Mode) -> KnowledgeAnswer {
             shown.choices = choices.into_iter().map(|choice| choice.title).collect();
             ("choices", None, Vec::new())
         }
-        Finding::Nothing => ("none", None, Vec::new()),
+        Finding::HandOver | Finding::Denied | Finding::Nothing => ("none", None, Vec::new()),
     };
     let mode = found.as_ref().map(|found| match mode_of(found) {
         Mode::Alone => "alone",

@@ -79,6 +79,7 @@ impl Hooks for SeatHooks {
                 idle_limit,
                 is_people_only: class.is_some_and(|class| class.people_only),
                 logs_steps: machine.version() >= since::AI_STEPS,
+                logs_turns: machine.version() >= since::AI_TURNS,
             })
         });
         Box::pin(async move { rules.await.ok().flatten().unwrap_or_default() })

@@ -30,7 +30,7 @@ impl Customer {
         Self::at(signed_in(node, "members", user).await).await
     }
 
-    async fn page(&self, node: &Node) -> WebClient {
+    pub(super) async fn page(&self, node: &Node) -> WebClient {
         soon("a page", WebClient::connect(&node.base(), &self.token, self.seen)).await
     }
 

@@ -1,7 +1,8 @@
 //! The AI agent's choices, forms, tools and pictures, as customers meet them.
 
-mod customer;
+pub(super) mod customer;
 mod models;
+mod turns;
 mod waiting;
 
 use super::ai_forms::example_site;
@@ -16,13 +17,13 @@ use serde_json::{Value, json};
 use tidegate_channels::client::{NewVisitor, WebClient};
 
 const FAQ: &str = include_str!("../../../examples/tools/faq.toml");
-const REFUND_FORM: &str = "title = 'Claim'\ntriggers = ['make a claim']\n\
+pub(super) const REFUND_FORM: &str = "title = 'Claim'\ntriggers = ['make a claim']\n\
     [[question]]\nid = 'order'\ntype = 'reference'\nask = 'Which order is it about?'\n\
     [tool]\nname = 'refund'\narguments = { order = '{order}' }\n\
     [[rule]]\nself_service = true\nsay = 'Your claim is {tool.reference}.'\n";
 
 /// The forms' example with the shop's tools and FAQ. `models` are tables of its AI agent, and `tables` of its tenant.
-fn shop_site(shop: &Shop, models: &str, tables: &str) -> Site {
+pub(super) fn shop_site(shop: &Shop, models: &str, tables: &str) -> Site {
     let site = example_site();
     site.edit("tidegate.toml", "people = \"people\"", &format!("people = 'people'\n{models}"));
     let config = std::fs::read_to_string(site.path("tidegate.toml")).expect("read");

@@ -1,5 +1,6 @@
 //! E-mail on the real binary, with Postfix, Dovecot, swaks and dkimpy as peers.
 
+mod ai_agent;
 mod bounces;
 mod campaign;
 pub(super) mod chat;

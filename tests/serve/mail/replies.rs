@@ -149,7 +149,7 @@ fn a_long_form_takes_repeated_answers() {
     }
 }
 
-fn with_ai_agent() -> Shop {
+pub(super) fn with_ai_agent() -> Shop {
     Shop::of(ai_site())
 }
 

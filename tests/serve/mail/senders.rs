@@ -2,6 +2,7 @@
 
 use super::{POST_TOKEN, Shop, WEI, field, letter, local, text};
 use crate::serve::configured::Site;
+use crate::serve::resources::post;
 use crate::support::mail::eventually;
 use serde_json::{Value, json};
 
@@ -62,10 +63,15 @@ fn guests_who_verified_an_address_stay_with_its_holder_of_that_time() {
     let shop = Shop::open(&local(""));
     let write = |name: &str| {
         shop.post(&letter(WEI, name, &[verified, &format!("Subject: {name}")], "Mail"));
-        let guest = change(&shop, "POST", "conversations", &json!({ "account": 2, "customer": format!("guest-{name}") }));
+        let create = |path: &str, body| {
+            let answer = post(&shop.node, Site::ADMIN, &format!("~/{path}"), body);
+            assert!(answer.status < 300, "{}", answer.text);
+            answer.json()
+        };
+        let guest = create("conversations", json!({ "account": 1, "customer": format!("guest-{name}") }));
         let path = format!("conversations/{}", text(&guest["conversation"]));
-        change(&shop, "POST", &format!("{path}/messages"), &json!({ "text": format!("Chat of {name}") }));
-        change(&shop, "POST", &format!("{path}/identities"), &json!({ "by": "email", "value": WEI }));
+        create(&format!("{path}/messages"), json!({ "text": format!("Chat of {name}") }));
+        create(&format!("{path}/identities"), json!({ "by": "email", "value": WEI }));
         path
     };
     let ann = customer(&shop, WEI);

@@ -1,6 +1,7 @@
 //! Starts forms in a conversation, and turns their steps into messages, tool calls and hand-overs.
 
 use super::progress::{Call, Route};
+use super::status::TurnKind;
 use super::{Asked, Content, Deed, Message, Talk};
 use crate::choices::{Choices, Chosen, escape_markdown};
 use crate::mind::Speaker;
@@ -135,7 +136,9 @@ impl Talk {
         let name = state.form().to_owned();
         (self.progress.form, self.progress.call) = (Some(state), None);
         match step {
-            Step::Ask(prompt) => self.tell(&escape_markdown(&prompt.lead), Some(Choices::new(prompt.choices, Value::Null))),
+            Step::Ask(prompt) => {
+                self.tell(TurnKind::Question, &escape_markdown(&prompt.lead), Some(Choices::new(prompt.choices, Value::Null)));
+            }
             Step::CallTool { name, arguments } => {
                 let request = ToolRequest { tool: name, arguments, cause: self.progress.handled };
                 // An earlier write says nothing of this call.
@@ -163,6 +166,9 @@ impl Talk {
             self.checkpoint(true);
         } else {
             self.say(text, None);
+        }
+        if !hands_over {
+            self.log_turn(if ending == Ending::Completed { TurnKind::Answer } else { TurnKind::Miss });
         }
         self.deeds.extend(self.progress.route.clone().map(Deed::HandOver));
     }

@@ -1,16 +1,20 @@
 //! One conversation of the seat, as a fold over its transcript: what is still to be answered, asked, said.
 //!
-//! Each message of the customer is answered by one message, the greeting included, so the transcript itself says what is open: a message of the
-//! seat's own closes the oldest one that was. After a restart everything is read again and only the rest is done; a hand-over whose summary
+//! A message of the seat's own closes the customer's oldest open one, and a logged turn closes those that need no reply of their own. So the
+//! transcript itself says what is open. After a restart everything is read again and only the rest is done; a hand-over whose summary
 //! stands there is finished. Only one thing is on its way at a time. Forms and tools also log their `progress`.
 
 mod forms;
 mod progress;
+mod smalltalk;
+mod speech;
+mod status;
 mod summary;
 mod tools;
 mod turns;
+mod visitor;
 
-use crate::choices::{Choices, Chosen, OpenChoices};
+use crate::choices::{Chosen, OpenChoices};
 use crate::explain::{Has, asked};
 use crate::jobs::{Job, Output};
 use crate::letter;
@@ -19,19 +23,21 @@ use crate::mind::{BEFORE_MAX, Line, Modes, Question, Speaker};
 use crate::services::{Note, Services};
 pub(crate) use progress::LastProgress;
 use progress::{Checkpoint, Progress, Route};
+use speech::without_label;
+use status::{Status, TurnKind};
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
-use tidegate_answers::dialogue::{Dialogue, LABELS, NOT_SURE, Patience, Reason, Turn, handed_over};
-use tidegate_answers::internal::Steering;
-use tidegate_answers::internal::form::{Event, State};
+use tidegate_answers::dialogue::{Dialogue, Patience, Reason, Turn, handed_over};
+use tidegate_answers::internal::form::{Event, after_marker};
+use tidegate_answers::internal::{Formula, Steering};
 use tidegate_answers::signals::{Language, Signals};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::call::CallEvent;
 use tidegate_model::file::FileHash;
-use tidegate_model::limits::BODY_BYTES_MAX;
 use tidegate_model::output::{HandOverReason, Item, Wake};
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::{ClaimId, Millis, QueueName, SeatId, Timestamp};
+use visitor::Visitor;
 
 /// How long before its idle limit an unanswered chat is ended.
 const IDLE_MARGIN: Millis = Millis(5_000);
@@ -40,49 +46,15 @@ const IDLE_MARGIN: Millis = Millis(5_000);
 const MAIL_SILENCE: Millis = Millis(86_400_000);
 
 /// What channels write in place of a file that they could not fetch, and of an e-mail that has only attachments.
-const FILE_PLACEHOLDERS: [&str; 3] = ["[图片 image]", "[文件 file]", "[视频 video]"];
+const FILE_PLACEHOLDERS: [&str; 4] = ["[图片 image]", "[文件 file]", "[视频 video]", "[语音 voice]"];
 const ATTACHMENT: &str = "[附件 attachment]";
+/// Begins what a channel writes for a click on the account's own menu.
+const MENU_CLICK: &str = "[菜单 menu]";
+/// Begins the new text of a message that the customer has edited.
+const EDITED: &str = "[已编辑 edited]";
 
 /// Begins the lines at the end of a provider's message that repeat an earlier one.
 const QUOTE: &str = "\n[引用 quote] ";
-
-/// What is said in a chat, and what stands for it in an e-mail.
-const MAIL_WORDS: [(&str, &str); 4] = [
-    ("Ask me a question, or type \"agent\" at any time to talk to a person.", "To reach a person, reply with the word \"agent\"."),
-    ("请直接提问；随时输入“人工”即可转人工。", "如需人工服务，请回复“人工”。"),
-    (
-        "I am transferring you to a person. You keep your place and do not need to repeat anything.",
-        "I have passed your e-mail on to a person, who will reply to you.",
-    ),
-    ("正在为您转接人工，您的排队位置保留，无需重复说明。", "您的邮件已转交人工客服，我们会通过邮件回复您。"),
-];
-
-/// What the web chat's and the mailbox's notes say of a visitor. An AI agent's words are never e-mailed to one, so only a person
-/// can answer a visitor who has left.
-#[derive(Debug, Default)]
-struct Visitor {
-    has_address: bool,
-    /// Replies or answers have gone by e-mail, and the visitor has seen nothing in the chat since.
-    is_away: bool,
-    /// The newest item that the visitor has seen.
-    seen: u32,
-}
-
-impl Visitor {
-    /// A chat's note is `chat`, a tab, and JSON such as `{"seen":{"n":7}}`.
-    fn note(&mut self, body: &str) {
-        let Some((kind, rest)) = body.strip_prefix("chat\t{\"").and_then(|note| note.split_once('"')) else { return };
-        match kind {
-            "reachable" => self.has_address = true,
-            "sending" | "answered" => self.is_away = true,
-            "seen" => {
-                let n = rest.trim_matches(|sign: char| !sign.is_ascii_digit()).parse().unwrap_or(0);
-                (self.seen, self.is_away) = (self.seen.max(n), false);
-            }
-            _ => {}
-        }
-    }
-}
 
 /// A customer's message that has no reply yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -92,6 +64,8 @@ struct Message {
     text: String,
     content: Content,
     chosen: Option<Chosen>,
+    /// It is a letter whose words cannot be told from its greeting and signature.
+    is_unclear: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -112,6 +86,11 @@ impl Message {
     /// Whether its words are a button's, and so say nothing of the customer's mood or wishes.
     const fn is_label(&self) -> bool {
         matches!(self.chosen, Some(Chosen::Exactly(..) | Chosen::Stale))
+    }
+
+    /// Whether it is a channel's words for a card, a sticker, a location or a recall.
+    fn is_card(&self) -> bool {
+        after_marker(&self.text).is_some() && ![MENU_CLICK, EDITED].iter().any(|marker| self.text.starts_with(marker))
     }
 
     /// The label that it picks, or else its text.
@@ -205,9 +184,17 @@ pub(crate) struct Talk {
     visitor: Visitor,
     /// Its own last message of this contact, unless a person has written since.
     answer: u32,
-    /// Whether it has said that it is not sure, and whether anybody has said anything else.
-    has_missed: bool,
-    has_helped: bool,
+    status: Status,
+    /// Whether every node can log turns.
+    pub logs_turns: bool,
+    /// The newest message after which it has waited for more.
+    paused_after: u32,
+    /// The channel knows where to reach the customer, also after they have left.
+    has_address: bool,
+    /// The channel could not deliver one of its messages.
+    is_undelivered: bool,
+    /// The closing lines of the customer's last letter.
+    signature: Vec<String>,
     /// Messages without an answer.
     heard: VecDeque<Message>,
     /// Each with the number of its item.
@@ -273,8 +260,12 @@ impl Talk {
             awaits_person: false,
             visitor: Visitor::default(),
             answer: 0,
-            has_missed: false,
-            has_helped: false,
+            status: Status::default(),
+            logs_turns: false,
+            paused_after: 0,
+            has_address: false,
+            is_undelivered: false,
+            signature: Vec::new(),
             heard: VecDeque::new(),
             lines: VecDeque::new(),
             services: None,
@@ -307,9 +298,9 @@ impl Talk {
         self.dialogue.as_ref()?.about()
     }
 
-    /// Whether the customer has heard nothing but that their questions were not understood.
-    pub(crate) const fn is_unanswered(&self) -> bool {
-        self.has_missed && !self.has_helped
+    /// Whether the customer has written, and their last question has no answer.
+    pub(crate) fn is_unanswered(&self) -> bool {
+        self.status != Status::Answered && !self.lines.is_empty()
     }
 
     /// Whether a visitor who can be reached by e-mail has not seen the last answer.
@@ -351,7 +342,7 @@ impl Talk {
         match item.item {
             Item::Began { .. } => {
                 (self.dialogue, self.greeting, self.is_back, self.awaits_call) = (None, None, false, false);
-                (self.awaits_person, self.has_missed, self.has_helped) = (false, false, false);
+                (self.awaits_person, self.is_undelivered, self.status) = (false, false, Status::NotAsked);
                 (self.answer, self.keeps_progress, self.has_tool_calls, self.form_request) = (0, false, false, None);
                 self.forms_run.clear();
                 self.lost();
@@ -369,7 +360,7 @@ impl Talk {
             Item::Woken { why, .. } => self.awaits_person = !matches!(why, Wake::Reply | Wake::SignedOut),
             Item::Transferred => {
                 // Whoever transfers the contact has seen to it.
-                self.awaits_person = false;
+                (self.awaits_person, self.is_undelivered) = (false, false);
                 if self.mine
                     && let Some(dialogue) = &mut self.dialogue
                 {
@@ -384,9 +375,13 @@ impl Talk {
             Item::Recording { is_voicemail: true } => self.awaits_call = true,
             Item::CallbackAsked { .. } => self.awaits_call = self.has_called,
             Item::Queued { queue } => self.queue = Some(queue),
-            Item::Explained { .. } => self.has_helped |= self.has_tool_calls,
+            Item::Address => self.has_address = true,
+            Item::Undelivered { n, .. } if self.mine && self.answer > 0 && self.lines.iter().any(|(own, _)| *own == n) => {
+                (self.is_undelivered, self.status) = (true, Status::Owed);
+            }
             Item::FromCustomer => {
-                let (whole, text) = (text(), self.own_words(&text()));
+                let whole = text();
+                let (text, is_unclear) = self.own_words(&whole);
                 let content = match whole.lines().last() {
                     Some(last) if FILE_PLACEHOLDERS.contains(&whole.as_str()) || last.starts_with(ATTACHMENT) => Content::File,
                     _ if self.has_tool_calls => Content::MayConfirm,
@@ -401,7 +396,7 @@ impl Talk {
                 }
                 let chosen = self.choices.read(&TranscriptItem { body: text.as_bytes().into(), ..*item });
                 if !self.leaves_asides || matches!(chosen, Some(Chosen::Exactly(..))) || asked(&whole, Has::Machine).is_none() {
-                    self.heard.push_back(Message { n: item.n, text, content, chosen });
+                    self.heard.push_back(Message { n: item.n, text, content, chosen, is_unclear });
                 }
                 self.line(item.n, Speaker::Customer, whole);
             }
@@ -411,7 +406,7 @@ impl Talk {
                     Some(file) if file.media_type.starts_with("audio/") || file.name.ends_with(".amr") => Content::Voice,
                     _ => Content::File,
                 };
-                self.heard.push_back(Message { n: item.n, text: String::new(), content, chosen: None });
+                self.heard.push_back(Message { n: item.n, text: String::new(), content, chosen: None, is_unclear: false });
             }
             Item::FromSeat { seat } => self.take_reply(item.n, seat, &text()),
             Item::Whispered { seat } if seat == self.seat && item.n > self.own => {
@@ -429,9 +424,8 @@ impl Talk {
         self.answer = if is_own { n } else { 0 };
         // The label is for customers.
         self.line(n, Speaker::Agent, without_label(text).to_owned());
-        // Only its first sentence: the rest differs on a call, and with choices.
-        let is_miss = NOT_SURE.iter().filter_map(|text| text.split(['.', '。']).next()).any(|start| text.contains(start));
-        *(if is_miss && is_own { &mut self.has_missed } else { &mut self.has_helped }) = true;
+        let kind = if is_own { TurnKind::of_text(text) } else { TurnKind::Answer };
+        let is_miss = kind == TurnKind::Miss;
         match self.staged.take() {
             _ if is_own && n <= self.own => return,
             Some(checkpoint) => self.restore(checkpoint, is_miss),
@@ -446,17 +440,32 @@ impl Talk {
                 (self.progress, self.asked, self.preface) = (Progress::default(), Asked::No, None);
             }
         }
+        self.status = self.status.after(if self.is_guiding() { TurnKind::Question } else { kind });
         self.dialogue.iter_mut().for_each(|dialogue| dialogue.recall_reply(is_miss));
     }
 
-    /// A message without what it quotes; a letter without its courtesies, unless those are all that a new customer has written.
-    fn own_words(&self, text: &str) -> String {
+    /// A message without what it quotes, and a letter without its courtesies. Also whether that has left nothing of a letter that says more.
+    fn own_words(&mut self, text: &str) -> (String, bool) {
         let text = text.split_once(QUOTE).map_or(text, |(own, _)| own);
-        let essence = self.mail_is_automatic.map(|_| letter::essence(text));
-        essence.filter(|essence| !essence.is_empty() || self.has_answered()).unwrap_or_else(|| text.to_owned())
+        if !self.is_mail() {
+            return (text.to_owned(), false);
+        }
+        let unsigned = letter::without_signature(text, &self.signature);
+        if Formula::of(&unsigned).is_some() {
+            return (unsigned, false);
+        }
+        self.signature = letter::signature(text);
+        // What is dropped by a guess may help a match, but must not turn a letter into mere thanks.
+        let essence = letter::essence(text);
+        let is_unclear = Formula::of(&essence).is_some();
+        (if essence.is_empty() { text.to_owned() } else { essence }, is_unclear)
     }
 
-    fn has_answered(&self) -> bool {
+    const fn is_mail(&self) -> bool {
+        self.mail_is_automatic.is_some()
+    }
+
+    fn has_replied(&self) -> bool {
         self.lines.iter().any(|(_, line)| line.by == Speaker::Agent)
     }
 
@@ -544,7 +553,8 @@ impl Talk {
         let is_away = self.visitor.is_away && !self.is_on_call;
         // A bounce begins a contact in which nobody has written.
         let is_bounce = self.mail_is_automatic.is_some() && self.lines.is_empty();
-        if is_marked && self.dialogue.is_none() || self.awaits_call || self.awaits_person || is_away || is_bounce {
+        let needs_person = self.awaits_call || self.awaits_person || self.is_undelivered;
+        if is_marked && self.dialogue.is_none() || needs_person || is_away || is_bounce {
             if self.progress.form.is_none() {
                 return self.pass_on();
             }
@@ -567,8 +577,14 @@ impl Talk {
             return None;
         }
         let language = self.heard.front().map_or(Language::Unknown, |message| Signals::of(&message.text).language);
-        let (dialogue, turn) = Dialogue::begin(self.patience, language, true);
-        self.dialogue = Some(dialogue);
+        let turn = if self.is_undelivered {
+            self.begun("").reopen();
+            self.begun("").give_up(Reason::Failure)
+        } else {
+            let (dialogue, turn) = Dialogue::begin(self.patience, language, true);
+            self.dialogue = Some(dialogue);
+            turn
+        };
         if let Turn::HandOver { reason, skill, summary, .. } = turn {
             self.turn(Turn::HandOver { reason, skill, text: String::new(), summary });
         }
@@ -627,67 +643,13 @@ impl Talk {
         if let Some(Deed::HandOver(route)) = self.deeds.front() { Some(route) } else { None }
     }
 
-    fn is_chinese(&self) -> bool {
-        self.progress.form.as_ref().map_or_else(|| self.dialogue.as_ref().is_some_and(Steering::is_chinese), State::is_chinese)
-    }
-
-    fn pick(&self, english_and_chinese: [&'static str; 2]) -> &'static str {
-        english_and_chinese[usize::from(self.is_chinese())]
-    }
-
-    fn label(&self) -> &'static str {
-        self.pick(LABELS)
-    }
-
-    /// Says a text behind the label or the greeting, and the preface.
-    fn tell(&mut self, text: &str, choices: Option<Choices>) {
-        // On a call, the line has introduced the AI agent already.
-        let greeting = self.greeting.take().filter(|_| !self.is_on_call);
-        let opening = greeting.map_or_else(|| self.label().to_owned(), |greeting| greeting + "\n");
-        let preface = self.preface.take().map(|preface| preface + "\n").unwrap_or_default();
-        self.say(format!("{opening}{preface}{text}"), choices);
-    }
-
-    /// A caller cannot type, and an e-mail is no chat.
-    fn say(&mut self, mut text: String, choices: Option<Choices>) {
-        if self.is_on_call {
-            text = text.replace("type \"agent\"", "say \"agent\"").replace("输入“人工”", "说“人工”");
-        } else if self.mail_is_automatic.is_some() {
-            text = MAIL_WORDS.iter().fold(text, |text, (chat, mail)| text.replace(chat, mail));
-        }
-        self.is_back = false;
-        self.checkpoint(false);
-        if let Some(choices) = choices.filter(|choices| !choices.options.is_empty()) {
-            let list = choices.list();
-            text = fitting(text, BODY_BYTES_MAX.saturating_sub(list.len())) + &list;
-            self.deeds.push_back(Deed::Note(self.note(Annotation::Choices, choices.body())));
-        }
-        self.deeds.push_back(Deed::Say(text));
-    }
-
-    fn turn(&mut self, turn: Turn) {
-        match turn {
-            Turn::Say { text, .. } => self.tell(without_label(&text), None),
-            Turn::HandOver { reason, skill, text, summary } => {
-                self.summarise(&summary);
-                if !text.is_empty() {
-                    self.say(text, None);
-                }
-                self.deeds.push_back(Deed::HandOver(Route::new(reason.name(), skill)));
-            }
-            Turn::End { text } => {
-                self.say(text, None);
-                self.deeds.push_back(Deed::End);
-            }
-            Turn::Silent => {}
-        }
-    }
-
     /// The deed was done, and made an item with this number (0 for none).
     pub(crate) fn done(&mut self, n: u32) {
         self.own = self.own.max(n);
         if let Some(Deed::Say(_)) = self.deeds.pop_front() {
             self.sent = n;
+            // The next message is read in the light of this one.
+            self.wake(n);
         }
     }
 
@@ -703,8 +665,7 @@ impl Talk {
                 self.awaits_person = true;
                 return;
             }
-            // Nobody acknowledges an answer by e-mail.
-            self.deeds.push_back(if self.mail_is_automatic.is_some() { Deed::End } else { Deed::TimeOut });
+            self.finish();
         }
     }
 
@@ -714,10 +675,6 @@ impl Talk {
         (self.mine, self.handing, self.tries_subject) = (false, None, false);
         (self.progress, self.staged, self.form_due, self.asked) = (Progress::default(), None, None, Asked::No);
     }
-}
-
-fn without_label(text: &str) -> &str {
-    LABELS.iter().find_map(|label| text.strip_prefix(label)).unwrap_or(text)
 }
 
 /// The text within so many bytes. It shows where something is left out.

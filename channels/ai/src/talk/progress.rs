@@ -22,6 +22,10 @@ pub(super) struct Progress {
     pub call: Option<Call>,
     /// Tool calls that were refused in a row.
     pub refusals: u8,
+    /// The tool of the last read. A message that is only another code repeats it.
+    pub last_read: Option<String>,
+    /// Whether the open call's code was picked out of a sentence.
+    pub has_guessed: bool,
     /// The form that ended last.
     pub ended: Option<String>,
     /// The hand-over that follows the message.
@@ -111,6 +115,7 @@ impl Talk {
             Annotation::Mail => self.visitor.note(&String::from_utf8_lossy(&item.body)),
             Annotation::SignIn | Annotation::Verified => self.identity.push(item.clone()),
             Annotation::ToolCall => self.has_tool_calls = true,
+            Annotation::AiAnswered | Annotation::AiUnanswered if item.n > self.own => self.read_turn(item),
             Annotation::Picture if item.n > self.own => {
                 let body = body();
                 if let Some((n, text)) = body["of"].as_u64().zip(body["summary"]["en"].as_str()) {
@@ -164,8 +169,10 @@ impl Talk {
 
     /// A note was refused. A hand-over goes on without it; anything else could not be rebuilt.
     pub(crate) fn note_refused(&mut self) {
-        self.keeps_progress = false;
-        if self.deeds.iter().any(|deed| matches!(deed, Deed::HandOver(_))) {
+        (self.keeps_progress, self.logs_turns) = (false, false);
+        if matches!(self.deeds.front(), Some(Deed::Note(Note { kind: Annotation::AiAnswered | Annotation::AiUnanswered, .. }))) {
+            self.deeds.pop_front();
+        } else if self.deeds.iter().any(|deed| matches!(deed, Deed::HandOver(_))) {
             self.deeds.retain(|deed| !matches!(deed, Deed::Note(_)));
         } else {
             self.deeds.clear();

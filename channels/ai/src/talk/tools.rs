@@ -1,18 +1,19 @@
 //! Asks for a tool's arguments, and goes on after its outcome. The server asks for a write's confirmation and reads the answer.
 
 use super::progress::Call;
+use super::status::{Status, TurnKind};
 use super::{Content, Message, Talk};
 use crate::choices::{Choices, Chosen, escape_markdown};
 use crate::services::{ToolInfo, ToolOutcome, ToolRequest};
 use serde_json::{Map, Value};
 use tidegate_answers::internal::form::{Event, State};
+use tidegate_answers::internal::{ANYTHING_ELSE, has_subject};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::output::{HandOverReason, Item};
 use tidegate_model::port::TranscriptItem;
 
 const REFUSALS_MAX: u8 = 2;
 const CANCEL: [&str; 6] = ["cancel", "stop", "never mind", "取消", "算了", "退出"];
-const ANYTHING_ELSE: [&str; 2] = ["Is there anything else I can do for you?", "请问还有什么可以帮您？"];
 const NOT_UNDERSTOOD: [&str; 2] =
     ["Sorry, I did not understand. You can also reply \"cancel\".", "抱歉，我没有理解。您也可以回复“取消”。"];
 const ONE_AT_A_TIME: [&str; 2] =
@@ -136,6 +137,7 @@ impl Talk {
             Some((one.name.clone(), value?))
         });
         let request = ToolRequest { tool: name, arguments: known.collect(), cause: self.progress.handled };
+        self.progress.has_guessed = has_one_code && !request.arguments.is_empty();
         if let Some(other) = other_code(&tool, &request, opening) {
             let hint = self.pick(ONE_AT_A_TIME).replace("CODE", &escape_markdown(&other));
             self.preface = Some(self.preface.take().map(|preface| preface + "\n").unwrap_or_default() + &hint);
@@ -143,15 +145,31 @@ impl Talk {
         self.collect(&tool, request, false);
     }
 
+    /// Repeats the last read if the text says no more than another code, as "and A1002?" does.
+    pub(super) fn repeat_read(&mut self, text: &str) -> bool {
+        let Some(name) = self.progress.last_read.clone() else { return false };
+        let code = self.tool(&name).and_then(|tool| (tool.arguments.iter().find(|one| one.is_code)?.read)(text));
+        let rest = code.as_ref().and_then(Value::as_str).map(|code| text.to_lowercase().replace(&code.to_lowercase(), " "));
+        if rest.is_none_or(|rest| has_subject(&rest)) {
+            return false;
+        }
+        self.recall();
+        self.start_tool(name, &Map::new(), text);
+        self.progress.has_guessed = false;
+        true
+    }
+
     /// Asks for the next argument, or leaves the call ready to be made.
     fn collect(&mut self, tool: &ToolInfo, request: ToolRequest, has_missed: bool) {
         let missing = tool.arguments.iter().find(|one| !request.arguments.contains_key(&one.name));
         self.progress.call = Some(Call { request, awaits: missing.map(|one| one.name.clone()), has_missed });
         match missing {
-            Some(one) => self.tell(&escape_markdown(&one.question), Some(Choices::new(&one.options, Value::Null))),
+            Some(one) => {
+                self.tell(TurnKind::Question, &escape_markdown(&one.question), Some(Choices::new(&one.options, Value::Null)));
+            }
             // Nothing may be said between a write's question and its answer.
             None if tool.is_write && (self.preface.is_some() || self.greeting.is_some()) => {
-                self.tell(self.pick(["One moment, please.", "请稍候。"]), None);
+                self.tell(TurnKind::Question, self.pick(["One moment, please.", "请稍候。"]), None);
             }
             None if tool.is_write => self.checkpoint(true),
             None => {}
@@ -172,7 +190,7 @@ impl Talk {
         self.pop();
         let bare = message.text.trim_matches(|sign: char| !sign.is_alphanumeric()).to_lowercase();
         if is_answer && !message.is_label() && CANCEL.contains(&bare.as_str()) {
-            return self.tell(self.pick(ANYTHING_ELSE), None);
+            return self.withdraw();
         }
         let is_miss = value.is_none() && message.chosen != Some(Chosen::Stale);
         if is_miss && self.is_early(message) {
@@ -188,25 +206,41 @@ impl Talk {
     }
 
     pub(super) fn after_tool(&mut self, outcome: ToolOutcome) {
-        (self.keeps_progress, self.progress.call) = (true, None);
+        self.keeps_progress = true;
         let is_in_form = self.progress.form.as_ref().is_some_and(State::awaits_tool);
+        let called = self.progress.call.take().map(|call| call.request.tool).filter(|_| !is_in_form);
+        let read = called.as_ref().and_then(|name| self.tool(name)).filter(|tool| !tool.is_write);
+        self.progress.last_read = called.filter(|_| read.is_some());
         match outcome {
             ToolOutcome::Proposed => {
                 // The question must be read before the next message is taken.
                 self.more = true;
                 self.checkpoint(true);
+                self.log_turn(TurnKind::Question);
             }
             ToolOutcome::Done(_, fields) if is_in_form => self.resume_form(Event::ToolResult(&fields)),
             ToolOutcome::Declined if is_in_form => self.resume_form(Event::ToolDeclined),
             _ if is_in_form => self.resume_form(Event::ToolFailed),
             ToolOutcome::Done(reply, _) => {
                 self.progress.refusals = 0;
-                self.tell(&escape_markdown(reply.as_deref().unwrap_or(self.pick(ANYTHING_ELSE))), None);
+                self.tell(TurnKind::Answer, &escape_markdown(reply.as_deref().unwrap_or(self.pick(ANYTHING_ELSE))), None);
             }
-            ToolOutcome::AwaitingApproval | ToolOutcome::Declined => self.tell(self.pick(ANYTHING_ELSE), None),
-            ToolOutcome::Refused(sentence) => self.refuse(&sentence),
+            ToolOutcome::AwaitingApproval => self.tell(TurnKind::Answer, self.pick(ANYTHING_ELSE), None),
+            ToolOutcome::Declined => self.withdraw(),
+            ToolOutcome::Refused(sentence) => {
+                // What was taken for a code may have been a product's name.
+                let code = read.and_then(|tool| tool.arguments.into_iter().find(|one| one.is_code));
+                let question = code.filter(|_| self.progress.has_guessed).map(|one| format!(" {}", one.question));
+                self.refuse(&(sentence + &question.unwrap_or_default()));
+            }
             ToolOutcome::Failed => self.hand_over(HandOverReason::Tool),
         }
+    }
+
+    /// The customer has taken their request back.
+    fn withdraw(&mut self) {
+        self.status = Status::NotAsked;
+        self.tell(TurnKind::Courtesy, self.pick(ANYTHING_ELSE), None);
     }
 
     fn refuse(&mut self, sentence: &str) {
@@ -214,7 +248,7 @@ impl Talk {
         if self.progress.refusals >= REFUSALS_MAX {
             self.hand_over(HandOverReason::Tool);
         } else {
-            self.tell(&escape_markdown(sentence), None);
+            self.tell(TurnKind::Miss, &escape_markdown(sentence), None);
         }
     }
 }

@@ -1,8 +1,9 @@
 //! Decides what to do with the customer's oldest open message, and with the result of a question or a job.
 //!
-//! The order is: danger and a wish for a person, a write's confirmation, the open question, a form's start, a look-up.
+//! The order is: danger and a wish for a person, a write's confirmation, the open question, small talk, a form's start, a look-up.
 
-use super::{Asked, Content, Deed, Message, Talk, Wants};
+use super::status::{Status, TurnKind};
+use super::{Asked, Content, Deed, MENU_CLICK, Message, Talk, Wants, without_label};
 use crate::answering::FaqAnswer;
 use crate::choices::{Choices, Chosen};
 use crate::jobs::{Job, Output};
@@ -12,7 +13,7 @@ use crate::services::Note;
 use serde_json::{Map, Value, json};
 use tidegate_answers::dialogue::{Found, Mode, NOT_SURE, Reason, Turn};
 use tidegate_answers::internal::form::Event;
-use tidegate_answers::internal::{Action, DID_YOU_MEAN};
+use tidegate_answers::internal::{Act, Action, DID_YOU_MEAN, Steering, has_question_word};
 use tidegate_answers::signals::{Mood, Signals, Topic};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::output::{HandOver, HandOverReason};
@@ -33,7 +34,7 @@ impl Talk {
         } else if let Asked::Waits(_) = self.asked {
             return Some(Wants::Nothing);
         } else if let Asked::Came(output) = std::mem::take(&mut self.asked) {
-            self.take_output(output, modes);
+            return self.take_output(output, modes);
         } else if let Some(call) = self.progress.call.as_ref().filter(|call| call.awaits.is_none()) {
             let job = Job::Tool { request: call.request.clone(), is_chinese: self.is_chinese() };
             return Some(Wants::Job(self.wait(), job));
@@ -53,7 +54,7 @@ impl Talk {
         None
     }
 
-    fn wait(&mut self) -> u32 {
+    pub(super) fn wait(&mut self) -> u32 {
         self.questions += 1;
         self.asked = Asked::Waits(self.questions);
         self.questions
@@ -97,6 +98,11 @@ impl Talk {
                 self.pop();
                 self.hand_over(HandOverReason::Picture);
             }
+            // A letter's attachments are logged after its text.
+            _ if self.is_mail() && has_services && self.paused_after != message.n => {
+                self.paused_after = message.n;
+                return Some(Wants::Job(self.wait(), Job::Pause(None)));
+            }
             _ => return self.take_text(message, modes),
         }
         None
@@ -110,10 +116,13 @@ impl Talk {
             self.answer_argument(call, message);
             return None;
         }
+        if self.take_verdict(message) {
+            return None;
+        }
         match &message.chosen {
             Some(Chosen::Stale) => {
                 self.recall();
-                self.tell(self.pick(CLOSED), None);
+                self.tell(TurnKind::Courtesy, self.pick(CLOSED), None);
                 return None;
             }
             Some(Chosen::Exactly(choices, at) | Chosen::Probably(choices, at))
@@ -128,30 +137,35 @@ impl Talk {
             }
             _ => {}
         }
-        let has_several_matters = self.mail_is_automatic.is_some() && letter::has_several_matters(text);
-        let may_start = is_calm && !has_several_matters;
-        if let Some(form) = self.queue_form().or_else(|| self.forms().started_by(text).filter(|_| may_start).cloned()) {
+        let has_attachment = self.heard.get(1).is_some_and(|next| next.text.is_empty());
+        let needs_person = self.is_mail() && (message.is_unclear || has_attachment || letter::has_several_matters(text));
+        let may_start = is_calm && !needs_person;
+        let has_topic = signals.topics.iter().next().is_some();
+        // A question about returns is not yet a wish to return something.
+        let is_trigger = may_start && !message.is_card() && (has_topic || !has_question_word(text));
+        if let Some(form) = self.queue_form().or_else(|| self.forms().started_by(text).filter(|_| is_trigger).cloned()) {
             self.recall();
             self.offer_form(form.name(), text, modes);
             return None;
         }
-        if may_start && self.services.is_some() && signals.topics.iter().next().is_some() {
-            return Some(Wants::Job(self.wait(), Job::Action(text.to_owned())));
+        if let Some(formula) = self.formula(message).filter(|_| !needs_person) {
+            return self.take_formula(message, formula);
         }
-        self.look_up(message, has_several_matters)
-    }
-
-    fn look_up(&mut self, message: &Message, has_several_matters: bool) -> Option<Wants> {
-        let (text, is_letter) = (message.text.as_str(), self.mail_is_automatic.is_some());
-        if is_letter && text.is_empty() {
-            // Thanks for an answer.
-            self.pop();
-            self.deeds.push_back(Deed::End);
+        if may_start && self.repeat_read(text) {
             return None;
         }
+        if may_start && self.services.is_some() && has_topic {
+            return Some(Wants::Job(self.wait(), Job::Action(text.to_owned())));
+        }
+        self.look_up(message, needs_person)
+    }
+
+    fn look_up(&mut self, message: &Message, needs_person: bool) -> Option<Wants> {
+        let (text, is_letter) = (message.text.as_str(), self.mail_is_automatic.is_some());
         let quoted = if message.content == Content::Description { self.quoted(message) } else { text.to_owned() };
         let turn = if self.tries_subject { None } else { self.begun(&quoted).listen(&quoted) };
-        if let Some(turn) = turn.or_else(|| has_several_matters.then(|| self.begun(text).give_up(Reason::Misses))) {
+        let turn = turn.filter(|turn| !needs_person || !matches!(turn, Turn::End { .. }));
+        if let Some(turn) = turn.or_else(|| needs_person.then(|| self.begun(text).give_up(Reason::Misses))) {
             self.pop();
             self.turn(turn);
             return None;
@@ -162,8 +176,23 @@ impl Talk {
         Some(Wants::Question(self.wait(), Question { text, before }))
     }
 
-    fn take_output(&mut self, output: Output, modes: &Modes) {
-        let has_subject = self.heard.front().is_some_and(|message| letter::without_subject(&message.text).is_some());
+    fn take_output(&mut self, output: Output, modes: &Modes) -> Option<Wants> {
+        if let (Output::Unsure(entries), Some(message)) = (&output, self.heard.front().cloned())
+            && self.may_go_on(&message)
+            && message.content != Content::Description
+            && !message.is_label()
+            && !message.text.starts_with(MENU_CLICK)
+            && Act::of(&message.text) == Act::Remark
+        {
+            return self.await_rest(&message, Some(entries.clone()));
+        }
+        self.use_output(output, modes);
+        None
+    }
+
+    fn use_output(&mut self, output: Output, modes: &Modes) {
+        let oldest = self.heard.front().map(|message| message.text.clone()).unwrap_or_default();
+        let has_subject = letter::without_subject(&oldest).is_some();
         let is_missed_letter = self.mail_is_automatic.is_some() && matches!(output, Output::Unsure(_));
         self.tries_subject = is_missed_letter && has_subject && !self.tries_subject;
         match output {
@@ -174,12 +203,29 @@ impl Talk {
                 self.hand_over(HandOver::Failure.into());
             }
             _ if self.tries_subject || self.heard.is_empty() => {}
-            // Nobody rephrases a letter.
-            Output::Unsure(_) if is_missed_letter => {
-                self.pop();
-                self.hand_over(HandOver::Misses.into());
+            Output::Paused => {}
+            Output::HandOver(reason) => self.give_up_on_oldest(reason),
+            Output::Unsure(entries) => match self.forms().started_by(&oldest).cloned() {
+                Some(form) => {
+                    self.pop();
+                    self.offer_form(form.name(), &oldest, modes);
+                }
+                // Nobody rephrases a letter.
+                None if is_missed_letter => self.give_up_on_oldest(Reason::Misses),
+                None if oldest.starts_with(MENU_CLICK) => self.give_up_on_oldest(Reason::Asked),
+                None if self.status == Status::Answered && self.services.is_some() && Act::of(&oldest) == Act::Satisfied => {
+                    self.ask_whether_solved()
+                }
+                None => self.unsure(&entries),
+            },
+            Output::Answer(_, None) if self.is_mail() && letter::asks_for_action(&oldest) => self.give_up_on_oldest(Reason::Misses),
+            Output::Answer(found, None) if self.is_repeated(&found) => {
+                let text = self.pop();
+                match self.begun(&text).miss(&text) {
+                    Turn::Say { .. } => self.tell(TurnKind::Miss, &found.text, None),
+                    turn => self.turn(turn),
+                }
             }
-            Output::Unsure(entries) => self.unsure(&entries),
             Output::Answer(found, action) => {
                 let text = self.pop();
                 self.act(&text, found, action, &Map::new(), modes);
@@ -220,6 +266,18 @@ impl Talk {
         }
     }
 
+    fn give_up_on_oldest(&mut self, reason: Reason) {
+        let text = self.pop();
+        let turn = self.begun(&text).give_up(reason);
+        self.turn(turn);
+    }
+
+    /// A customer who gets the last answer again was not helped by it.
+    fn is_repeated(&self, found: &Found) -> bool {
+        !found.text.is_empty()
+            && self.last_said().strip_suffix(&found.text).is_some_and(|before| before.is_empty() || before.ends_with('\n'))
+    }
+
     /// A form that no entry starts has the mode of its own name.
     fn offer_form(&mut self, name: &str, opening: &str, modes: &Modes) {
         self.forms_run.insert(name.to_owned());
@@ -232,7 +290,8 @@ impl Talk {
         let mode = if action.is_some() && self.services.is_none() { Mode::Person } else { modes.of(&found) };
         let preface = Some(found.text.clone()).filter(|text| !text.is_empty());
         let turn = self.begun(text).reply(text, Some(Found { mode, ..found }));
-        let Some(action) = action.filter(|_| matches!(turn, Turn::Say { .. })) else { return self.turn(turn) };
+        let Turn::Say { text: answer, .. } = turn else { return self.turn(turn) };
+        let Some(action) = action else { return self.tell(TurnKind::Answer, without_label(&answer), None) };
         self.preface = preface;
         match action {
             Action::Form(name) => self.start_form(&name, text),
@@ -241,9 +300,10 @@ impl Talk {
     }
 
     /// Counts a miss, and offers the entries in place of asking for other words.
-    fn unsure(&mut self, entries: &[FaqAnswer]) {
+    pub(super) fn unsure(&mut self, entries: &[FaqAnswer]) {
+        let is_label = self.heard.front().is_some_and(Message::is_label);
         let text = self.pop();
-        let turn = self.begun(&text).reply(&text, None);
+        let turn = self.begun(&text).miss(if is_label { "" } else { &text });
         let asks_again = matches!(&turn, Turn::Say { text, .. } if text.ends_with(self.pick(NOT_SURE)));
         if entries.is_empty() || !asks_again || self.services.is_none() {
             return self.turn(turn);
@@ -251,6 +311,6 @@ impl Talk {
         let titles = entries.iter().map(|entry| entry.title.chars().take(LABEL_CHARS_MAX).collect::<String>());
         let keys: Vec<_> = entries.iter().map(|entry| &entry.key).collect();
         let choices = Choices::new(titles.chain([self.pick(NONE_OF_THESE).to_owned()]), json!({ "entries": keys }));
-        self.tell(self.pick(DID_YOU_MEAN), Some(choices));
+        self.tell(TurnKind::Miss, self.pick(DID_YOU_MEAN), Some(choices));
     }
 }

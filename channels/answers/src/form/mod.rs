@@ -15,7 +15,7 @@ mod wording;
 pub use check::{FILE_BYTES_MAX, Finding};
 pub use definition::Text;
 pub use paths::Coverage;
-pub use read::{read_choice, read_yes_no};
+pub use read::{after_marker, in_digits, read_choice, read_yes_no};
 pub use state::{Context, Ending, Event, Outcome, Prompt, State, Step, Summary};
 
 use crate::text::phrases::Phrases;

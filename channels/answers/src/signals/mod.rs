@@ -15,14 +15,12 @@ mod language;
 pub mod lexicon;
 pub mod mood;
 pub(crate) mod person;
-mod solved;
 mod topic;
 
+pub use crate::formula::is_solved;
 pub use aside::Aside;
 pub use language::Language;
 pub use mood::Mood;
-pub(crate) use solved::is_only_solved;
-pub use solved::is_solved;
 pub use topic::{Topic, Topics};
 
 use crate::text::plain;

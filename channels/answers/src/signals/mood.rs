@@ -5,6 +5,7 @@
 //! both: `tests/answers/signals.rs` measures all three. It refuses to know whether the customer is right.
 
 use super::lexicon::Lexicon;
+use crate::act::Act;
 use crate::linear::{Alike, Linear};
 use crate::text::plain;
 use std::sync::OnceLock;
@@ -81,6 +82,8 @@ impl Mood {
         let (angry, unhappy, pleased) = (count("angry"), count("unhappy"), count("pleased"));
         let weight = 2 * angry + unhappy + i32::from(shouts(text)) - pleased;
         match weight {
+            // One word is too little against a plain question, such as whether an app can be uninstalled.
+            2 if angry == 1 && is_question(plain) => Self::Calm,
             2.. if angry > 0 || weight > 2 => Self::Angry,
             1.. => Self::Unhappy,
             0 if usual().score_plain(plain) > UNHAPPY_SCORE => Self::Unhappy,
@@ -89,6 +92,10 @@ impl Mood {
             _ => Self::Pleased,
         }
     }
+}
+
+fn is_question(plain: &str) -> bool {
+    plain.trim_end_matches('?').ends_with(['吗', '么']) && Act::of(plain) == Act::Question
 }
 
 /// Several marks of exclamation, or most letters of a sentence in capitals.

@@ -3,7 +3,11 @@
 //! Phrases by topic stand in `lexicon/topics.txt`. A message may touch several. It refuses to know who is the right person.
 
 use super::lexicon::Lexicon;
+use crate::text::phrases::Found;
 use std::sync::OnceLock;
+
+/// What stands before a reference number.
+const REFERENCE_LABELS: [&str; 9] = ["号", "单", "码", "#", "order", "number", "number is", "no.", "ref"];
 
 /// A sensitive topic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -66,7 +70,20 @@ impl Topics {
     pub fn of(plain: &str) -> Self {
         let lexicon = lexicon();
         let topic = |group: u32| Topic::named(lexicon.names()[group as usize]);
-        Self(lexicon.found(plain).iter().filter_map(|one| topic(one.group)).fold(0, |set, topic| set | 1 << topic as u8))
+        // A hotline's number is also somebody's order number.
+        let is_reference = |one: &&Found| {
+            let before = plain[..one.start].trim_end_matches([' ', ':', '是', '为']);
+            let is_number = plain[one.start..one.end].bytes().all(|byte| byte.is_ascii_digit());
+            is_number && REFERENCE_LABELS.iter().any(|label| before.ends_with(label))
+        };
+        Self(
+            lexicon
+                .found(plain)
+                .iter()
+                .filter(|one| !is_reference(one))
+                .filter_map(|one| topic(one.group))
+                .fold(0, |set, topic| set | 1 << topic as u8),
+        )
     }
 
     /// Whether a topic is among them.

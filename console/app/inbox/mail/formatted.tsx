@@ -5,7 +5,10 @@ import { visible } from "../../lib/text";
 
 const ELEMENTS = new Set("b blockquote br caption code dd del div dl dt em hr i ins li ol p pre s small span strong sub sup table tbody td tfoot th thead tr u ul".split(" "));
 const VOID = ["br", "hr", "img"];
-const DEPTH_MAX = 100;
+/** The node's own limit, and the marks that it puts around a text. */
+const DEPTH_MAX = 104;
+const COLOURS = ["red", "orange", "yellow", "green", "blue", "purple"];
+const NUMBERINGS = ["1", "a", "A", "i", "I"] as const;
 const TOKEN = /<(\/?)([a-z0-9]+)([^<>]*)>|[^<]+/g;
 const ENTITIES: Record<string, string> = { amp: "&", lt: "<", gt: ">", quot: '"', "#13": "", "#65279": "" };
 
@@ -26,8 +29,16 @@ function element({ name, attributes, children }: Open, picture: (part: number) =
   }
   // An e-mail's headings are not the page's.
   if (/^h[1-6]$/.test(name)) return <p><strong>{children}</strong></p>;
-  const dir = ["ltr", "rtl", "auto"].find((one) => one === value("dir"));
-  return h(ELEMENTS.has(name) ? name : "span", { dir, colspan: number("colspan"), rowspan: number("rowspan"), start: number("start") }, ...children.length ? [children] : []);
+  const colour = COLOURS.find((one) => one === value(name === "mark" ? "data-color" : "color"));
+  if (name === "font" || name === "mark") return h(name === "mark" ? "mark" : "span", { "data-colour": colour }, ...children);
+  const dir = (["ltr", "rtl", "auto"] as const).find((one) => one === value("dir"));
+  const position = (key: string): number | undefined => /^-?\d+$/.test(value(key)) ? Number(value(key)) : undefined;
+  if (name === "ol") {
+    const numbering = NUMBERINGS.find((one) => one === value("type"));
+    return <ol dir={dir} type={numbering} start={position("start")} reversed={attributes.includes(" reversed")}>{children}</ol>;
+  }
+  if (name === "li") return <li dir={dir} value={position("value")}>{children}</li>;
+  return h(ELEMENTS.has(name) ? name : "span", { dir, colspan: number("colspan"), rowspan: number("rowspan") }, ...children.length ? [children] : []);
 }
 
 /** `picture` draws one of the e-mail's own parts. */

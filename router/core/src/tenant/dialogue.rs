@@ -193,6 +193,13 @@ impl Tenant {
         }
     }
 
+    /// An AI agent has replied without answering. It is still the customer's turn. A person's reply that came meanwhile stands.
+    pub(super) fn discount_ai_replies(&mut self, slot: u32) {
+        if let Some(dialogue) = self.dialogue(slot).filter(|dialogue| dialogue.last_reply == 0) {
+            dialogue.replies = 0;
+        }
+    }
+
     /// A message did not reach the customer. If it was a person's last reply, the answer is owed again.
     pub(super) fn undelivered(&mut self, slot: u32, n: u32, why: Undelivered) {
         self.bounce_to_ticket(slot, Some(n), why);

@@ -419,6 +419,7 @@ impl Tenant {
                 match kind {
                     Annotation::VideoStarted => self.start_video(slot),
                     Annotation::Video => self.end_video(slot),
+                    Annotation::AiUnanswered => self.discount_ai_replies(slot),
                     _ => {}
                 }
                 self.rearm(slot);

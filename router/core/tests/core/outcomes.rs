@@ -3,6 +3,7 @@
 use crate::help_desk::{DAY, POLICY, file, refusal};
 use crate::scenario::{Floor, PLAIN, PUSH, WEB};
 use tidegate_core::tenant::ContactState::{Active, Pending, Waiting};
+use tidegate_model::annotation::Annotation;
 use tidegate_model::call::{Call, CallEvent};
 use tidegate_model::input::{Admin, Closing, ContactRequest, FirstOwner, InboundAct, Input, SeatAct};
 use tidegate_model::mail::{Mail, Origin};
@@ -130,6 +131,17 @@ fn an_agent_whose_messages_were_no_answer_says_so() {
     floor.reply(1, claim);
     floor.seat(1, SeatAct::Close { claim, exit: Closing::Unanswered });
     assert_eq!(floor.ended(), [Exit::Missed]);
+}
+
+#[test]
+fn a_persons_reply_stands_although_an_ai_agents_turn_is_logged_after_it() {
+    let mut floor = Floor::help_desk(PLAIN, 1);
+    floor.write(1);
+    let claim = floor.accept(1);
+    floor.reply(1, claim);
+    assert_eq!(refusal(floor.customer(WEB, 1, InboundAct::Annotate { kind: Annotation::AiUnanswered, body: b"{}" })), None);
+    floor.seat(1, SeatAct::End { claim });
+    assert_eq!(floor.ended(), [Exit::Served]);
 }
 
 #[test]

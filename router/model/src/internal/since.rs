@@ -119,3 +119,5 @@ pub const BEHAVIOURS: u32 = 11;
 pub const RECORD_STORE: u32 = 11;
 /// Changes of customers, and erasures of former agents, are logged. They change no decision.
 pub const CUSTOMER_EVENTS: u32 = 11;
+/// An AI agent logs each turn, and only one that answers counts as a reply.
+pub const AI_TURNS: u32 = 11;

@@ -8,15 +8,16 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_ai::internal::{
-    Answer, Answerer, Answering, Audience, Finding, Library, Matching, faq_entries, has_several_matters, without_subject,
+    Answer, Answerer, Answering, Audience, Finding, Library, Matching, asks_for_action, faq_entries, has_several_matters,
+    without_subject,
 };
 use tidegate_ai::mind::{Fault, Question};
 use tidegate_ai::{Faqs, Learnt, Modes};
 use tidegate_answers::answer::Answers;
 use tidegate_answers::dialogue::{Dialogue, Found, Mode};
 use tidegate_answers::faq::Faq;
-use tidegate_answers::internal::Action;
 use tidegate_answers::internal::form::Forms;
+use tidegate_answers::internal::{Action, Formula, has_question_word};
 use tidegate_answers::signals::{Mood, Signals, Topic};
 use tidegate_router::http::FaqEntry;
 use tidegate_router::internal::ai_replay::{ReplayAnswer, ReplayOutcome};
@@ -88,10 +89,24 @@ impl Setup {
         Ok(())
     }
 
-    pub(super) async fn ask(&mut self, Case { question, is_mail }: &Case) -> ReplayAnswer {
-        if let Some(answer) = self.before_look_up(&question.text, *is_mail).await {
+    pub(super) async fn ask(&mut self, case: &Case) -> ReplayAnswer {
+        let text = case.question.text.as_str();
+        if let Some(answer) = self.before_look_up(text, case.is_mail).await {
             return answer;
         }
+        let answer = self.answer(case).await;
+        let is_text = answer.tool.is_none() && answer.form.is_none();
+        let instead = match answer.outcome {
+            ReplayOutcome::Nothing | ReplayOutcome::Choices => self.started_form(text),
+            ReplayOutcome::Answer | ReplayOutcome::Draft if is_text && case.is_mail && asks_for_action(text) => {
+                Some(ReplayAnswer { outcome: ReplayOutcome::Rule, ..ReplayAnswer::default() })
+            }
+            _ => None,
+        };
+        ReplayAnswer { tokens: answer.tokens, ..instead.unwrap_or(answer) }
+    }
+
+    async fn answer(&mut self, Case { question, is_mail }: &Case) -> ReplayAnswer {
         // An e-mail's subject is used only if its text alone finds nothing.
         let mut spent = 0;
         if let Some(text) = without_subject(&question.text).filter(|_| *is_mail) {
@@ -119,8 +134,11 @@ impl Setup {
         if signals.wants_person || !is_calm || is_alarming || (is_mail && has_several_matters(text)) {
             return Some(rule);
         }
-        if let Some(form) = forms.and_then(|forms| forms.started_by(text)) {
-            return Some(self.acted(named(form.name(), Mode::Alone), Some(Action::Form(form.name().to_owned()))));
+        if let Some(form) = self.started_form(text).filter(|_| signals.topics.iter().next().is_some() || !has_question_word(text)) {
+            return Some(form);
+        }
+        if Formula::of(text).is_some() {
+            return Some(rule);
         }
         // A message about health goes to no model, and can only start a form or a tool.
         if signals.topics.iter().next().is_some() {
@@ -135,6 +153,11 @@ impl Setup {
         Dialogue::default().listen(text).map(|_| rule)
     }
 
+    fn started_form(&self, text: &str) -> Option<ReplayAnswer> {
+        let name = self.actions.as_ref()?.forms.started_by(text)?.name();
+        Some(self.acted(named(name, Mode::Alone), Some(Action::Form(name.to_owned()))))
+    }
+
     async fn look_up(&mut self, question: &Question) -> ReplayAnswer {
         self.pace_embeddings().await;
         let answer = self.within_budget(|| self.answerer.answer(question.clone(), Audience::Customer)).await;
@@ -146,7 +169,11 @@ impl Setup {
             Ok(answer) => answer,
             Err(fault) => return self.failed(fault.to_string(), 0),
         };
-        let proposal = if matches!(answer.finding, Finding::Entry(_)) { Ok((None, 0)) } else { self.proposal(question).await };
+        let proposal = if matches!(answer.finding, Finding::Entry(_) | Finding::Denied) {
+            Ok((None, 0))
+        } else {
+            self.proposal(question).await
+        };
         let (proposed, tokens) = match proposal {
             Ok((proposed, tokens)) => (proposed, tokens.saturating_add(answer.tokens)),
             Err(fault) => return self.failed(fault.to_string(), answer.tokens),
@@ -219,6 +246,7 @@ impl Setup {
                 let choices = choices.into_iter().map(|choice| choice.title).collect();
                 ReplayAnswer { outcome: ReplayOutcome::Choices, choices, ..ReplayAnswer::default() }
             }
+            Finding::HandOver | Finding::Denied => ReplayAnswer { outcome: ReplayOutcome::Rule, ..ReplayAnswer::default() },
             Finding::Nothing => ReplayAnswer::default(),
         }
     }

@@ -64,7 +64,7 @@ pub(super) async fn on_ended(services: &Services, step: &mut Step, exit: Exit) -
     let tenant = step.tenant();
     let conversation = step.conversation();
     let forms = services.forms.of(tenant);
-    if !matches!(exit, Exit::CustomerLeft | Exit::AbandonedWaiting) || forms.iter().next().is_none() {
+    if !matches!(exit, Exit::CustomerLeft | Exit::AbandonedWaiting | Exit::Missed) || forms.iter().next().is_none() {
         return Ok(());
     }
     let asked = services

@@ -70,6 +70,16 @@ pub fn read_yes_no(message: &str) -> Option<bool> {
     only(text.split(CLAUSE_ENDS).map(bare).filter(says_something).map(clause_says_yes)).flatten()
 }
 
+/// Chinese answers "have you ever" by denying the question's own verb: 没用过 answers 是否使用过.
+pub(super) fn denies_verb(message: &str, question: &str) -> bool {
+    let text = normal(message);
+    let asked = normal(question);
+    let verb = after_any(bare(&text), "还没有|从来没|还没|没有|没|未").filter(|verb| verb.ends_with('过'));
+    // To a question that is itself a denial, the same words say yes.
+    let is_denial = asked.replace("有没有", "").replace("是不是", "").contains(['没', '不', '未', '无']);
+    verb.is_some_and(|verb| asked.contains(verb)) && !is_denial
+}
+
 fn clause_says_yes(clause: &str) -> Option<bool> {
     let is_yes = |words: &str| is_any(words, PLAIN_YES) || is_any(words, YES);
     if is_any(clause, NO) || after_any(clause, "no|nope").is_some_and(|rest| is_any(rest, NO)) {

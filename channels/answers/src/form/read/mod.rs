@@ -10,6 +10,7 @@ mod numerals;
 
 pub use choice::{read_choice, read_yes_no};
 pub(super) use danger::has_danger;
+pub use numerals::in_digits;
 
 use super::condition::Value;
 use super::definition::{Choice, Kind, Question};
@@ -84,7 +85,7 @@ pub(super) fn is_choice_name(question: &Question, text: &str) -> bool {
 }
 
 /// What follows a channel's marker in two languages, such as `[位置 location]`.
-pub(super) fn after_marker(text: &str) -> Option<&str> {
+pub fn after_marker(text: &str) -> Option<&str> {
     let (marker, rest) = text.trim_start().strip_prefix('[')?.split_once(']')?;
     let (chinese, english) = marker.split_once(' ')?;
     (chinese.starts_with(is_han) && english.is_ascii()).then_some(rest.trim_start())
@@ -134,7 +135,7 @@ pub(super) fn answer(question: &Question, text: &str, today: Date) -> Option<Val
             let names: Vec<_> = question.choices.iter().map(Choice::names).collect();
             read_choice(text, &names).map(|at| Value::Choice(question.choices[at].id.clone()))
         }
-        Kind::YesNo => read_yes_no(text).map(Value::YesNo),
+        Kind::YesNo => read_yes_no(text).or_else(|| choice::denies_verb(text, &question.ask.zh).then_some(false)).map(Value::YesNo),
         Kind::Number => number::read(text, question).map(Value::Number),
         Kind::Date => date::read(text, question, today).map(|date| Value::Date(date.to_string())),
         Kind::Text => text.contains(char::is_alphanumeric).then(|| Value::Text(text.to_owned())),

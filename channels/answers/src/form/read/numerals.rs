@@ -17,8 +17,8 @@ const ORDINALS: [(&str, u64); 9] = [
     ("thirtieth", 30),
 ];
 
-/// `text` is normal.
-pub(super) fn in_digits(text: &str) -> String {
+/// Number words as digits. `text` is normal.
+pub fn in_digits(text: &str) -> String {
     let (mut out, mut rest) = (String::new(), text);
     while let Some(letter) = rest.chars().next() {
         let number = match letter {

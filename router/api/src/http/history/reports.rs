@@ -86,7 +86,7 @@ const OF_HANDLING: [Column; 7] = [
 
 const OF_OUTCOMES: [Column; 6] = [
     ("ai_handled", "Contacts that a bot or an AI agent had.", Count(|m| m.judged.containment.had)),
-    ("ai_contained", "Of those, ended without a human agent and not waiting for one.", Count(|m| m.judged.containment.contained)),
+    ("ai_contained", "Of those, answered and ended without a human agent.", Count(|m| m.judged.containment.contained)),
     (
         "ai_containment",
         "`ai_contained` / `ai_handled`.",
@@ -137,6 +137,16 @@ const OF_OUTBOUND: [Column; 6] = [
     ),
 ];
 
+const OF_CONTAINMENT: [Column; 3] = [
+    ("ai_confirmed", "Of `ai_contained`, those whose customer said that it is solved.", Count(|m| m.ai_confirmed)),
+    (
+        "ai_assumed",
+        "The rest of `ai_contained`: the last question had an answer, and nobody knows whether it helped.",
+        Count(|m| m.judged.containment.contained - m.ai_confirmed),
+    ),
+    ("ai_unanswered", "Of `ai_handled`, those that ended with neither an answer nor a human agent.", Count(|m| m.ai_unanswered)),
+];
+
 const OF_STATES: [Column; 2 + STATES.len()] = [
     ("occupancy", "Handling and wrap-up time, as a share of these and available time.", Number(Metrics::occupancy)),
     ("time_available_s", "Seconds ready without a contact.", Number(state_s::<0>)),
@@ -161,7 +171,7 @@ fn columns(subject: Subject) -> Vec<Column> {
     match subject {
         Subject::Agents => [&OF_OFFERS[..], &OF_HANDLING, &OF_STATES, &DISPOSITIONS, &OF_OUTBOUND].concat(),
         Subject::Queues | Subject::Channels => {
-            [&OF_CONTACTS[..], &OF_HANDLING, &OF_OUTCOMES, &OF_DIRECTIONS, &OF_OUTBOUND, &DISPOSITIONS].concat()
+            [&OF_CONTACTS[..], &OF_HANDLING, &OF_OUTCOMES, &OF_DIRECTIONS, &OF_OUTBOUND, &DISPOSITIONS, &OF_CONTAINMENT].concat()
         }
     }
 }

@@ -1,0 +1,161 @@
+//! Messages that only make sense in their conversation: complaints, denials, follow-ups and bursts. They are model-written.
+
+use super::{Customer, FAQ, Shop, shop_site};
+use crate::serve::configured::Site;
+use crate::serve::talk::soon;
+use crate::serve::workplace::get;
+use crate::support::node::Node;
+use crate::support::sip::until;
+use serde_json::json;
+
+fn shop_with_faqs(shop: &Shop) -> Site {
+    let site = shop_site(shop, "", "");
+    std::fs::write(site.path("en.toml"), include_str!("../../../examples/faq/shop.en.toml")).expect("written");
+    std::fs::write(site.path("zh.toml"), include_str!("../../../examples/faq/shop.zh.toml")).expect("written");
+    std::fs::write(site.path("faq.toml"), FAQ).expect("written");
+    site.edit("tidegate.toml", "faq = [\"faq.toml\"]", "faq = ['faq.toml', 'en.toml', 'zh.toml']\nslots = 64");
+    site
+}
+
+/// Sends each of the messages after the reply to the one before, and returns the last reply.
+async fn converse(node: &Node, mut customer: Customer, messages: &str) -> (Customer, String) {
+    let mut reply = String::new();
+    for message in messages.split('|') {
+        reply = customer.asks(node, message, "").await;
+    }
+    (customer, reply)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn complaints_denials_and_wishes_for_a_person_reach_one() {
+    let shop = Shop::start("http");
+    let site = shop_with_faqs(&shop);
+    let node = site.start();
+    for messages in [
+        "怎么退货|你们赶紧给我解决了",
+        "退款多久到账|到底能不能解决了",
+        "Where is my refund?|you haven't answered my question",
+        "Where is my refund?|none of that helped",
+        "我不要退款，我要你们发货",
+        "I don't want a refund, just send the missing part",
+        "Please don't cancel my order",
+        "我没有取消订单，怎么被取消了",
+        "My item was not damaged, it's the wrong one",
+        "请帮我接通专员",
+        "我要跟人聊",
+        "let me talk to support",
+        "充电宝充电的时候鼓包了还很烫",
+        "[菜单 menu] TALK_TO_US",
+        "我的快递到哪了|我的快递到哪了|查不到啊我的快递到哪了",
+    ] {
+        let (customer, reply) = converse(&node, Customer::visitor(&node).await, messages).await;
+        assert!(reply.contains("正在为您转接") || reply.contains("transferring you"), "{messages}: {reply}");
+        customer.handed_over(&node);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_message_is_read_in_its_conversation() {
+    let shop = Shop::start("http");
+    let site = shop_with_faqs(&shop);
+    let node = site.start();
+    let dialogues = [
+        ("可以", "有什么可以帮您"),
+        ("是的", "有什么可以帮您"),
+        ("为什么", "换个说法"),
+        ("why?", "rephrase"),
+        ("Is shipping free?|that did the trick|1", "Glad to hear that"),
+        ("运费多少钱|这下正常了|2", "正在为您转接"),
+        ("运费多少钱|没有了", "再见"),
+        ("运费多少钱|不是", "换个说法"),
+        ("怎么退货|要不要付邮费", "1. 退货运费谁出"),
+        ("How do I return an item?|Do I have to pay for postage?", "1. Who pays for the return?"),
+        ("怎么退货|怎么开发票", "申请发票"),
+        ("运费多少钱|好的，谢谢|[微笑]", "再见"),
+        ("运费多少钱|/:strong|【收到不支持的消息类型，暂无法显示】", "再见"),
+        ("运费多少钱|ok thank you|👍", "Goodbye"),
+        ("[视频号商品 product] 保温杯 5900|[客户撤回了一条消息 the customer recalled a message]|什么时候发货", "48 小时内发货"),
+        ("要退货的话运费谁出", "质量问题由我们承担"),
+        ("我要退货|A1001|没坏，就是不喜欢|前天|没用过", "转接"),
+        ("订单号12345怎么还没发货", "48 小时内发货"),
+        ("这个可以卸载吗", "没有把握"),
+    ];
+    let mut wrong = Vec::new();
+    for (messages, expected) in dialogues {
+        let (_, reply) = converse(&node, Customer::visitor(&node).await, messages).await;
+        wrong.extend((!reply.contains(expected)).then(|| format!("{messages}: {reply}")));
+    }
+    assert_eq!(wrong, [""; 0]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_look_up_stays_open_for_another_order_number() {
+    let shop = Shop::start("http");
+    let site = shop_with_faqs(&shop);
+    let node = site.start();
+    let (mut wei, reply) = converse(&node, Customer::member(&node, "wei").await, "我的订单到哪了？|A10011|A1001").await;
+    assert!(reply.contains("订单 A1001 已发货"), "{reply}");
+    wei.asks(&node, "那A1002呢", "订单 A1002").await;
+    wei.asks(&node, "帮我查一下订单 iPhone15", "订单号是多少").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_burst_gets_its_answer_also_after_a_restart() {
+    let shop = Shop::start("http");
+    let site = shop_with_faqs(&shop);
+    let node = site.start();
+    let mut customers = Vec::new();
+    for (burst, answer) in [
+        ("在吗|亲|我昨天买的那个杯子|什么时候发货", "48 小时内发货"),
+        ("hi there|quick question|how much is delivery?", "free from 30"),
+    ] {
+        let mut customer = Customer::visitor(&node).await;
+        for message in burst.split('|') {
+            customer.says(&node, message).await;
+        }
+        while !customer.hears(&node, "").await.contains(answer) {}
+        customers.push(customer);
+    }
+    node.kill();
+    let node = site.start();
+    for mut customer in customers {
+        customer.asks(&node, "Can I get an invoice?", "Choose \"Invoice\"").await;
+        assert!(!customer.transcript(&node).to_string().contains("handed_over"));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_a_customer_whose_last_question_was_answered_counts_as_contained() {
+    let shop = Shop::start("http");
+    let site = shop_with_faqs(&shop);
+    let node = site.start();
+    let dialogues = [
+        ("运费多少钱|解决了，谢谢", "served"),
+        ("运费多少钱", "customer_left"),
+        ("运费多少钱|谢谢", "customer_left"),
+        ("在吗|杯盖能单独买吗", "missed"),
+        ("在吗", "missed"),
+        ("Where is my order?", "missed"),
+        ("运费多少钱|杯盖能单独买吗", "missed"),
+    ];
+    for (messages, exit) in dialogues {
+        let (customer, _) = converse(&node, Customer::visitor(&node).await, messages).await;
+        if exit != "served" {
+            // The turn is logged after its message.
+            until("the turn", || {
+                (customer.transcript(&node).as_array()?.last()?["n"].as_u64()? > customer.seen.into()).then_some(())
+            });
+            soon("the end", customer.page(&node).await.leave()).await;
+        }
+    }
+    let report = |name: &str| get(&node, Site::ADMIN, &format!("~/reports/{name}?from=2020-01-01&to=2099-12-31"));
+    let total =
+        until("the report", || Some(report("queues")["total"].take()).filter(|total| total["ai_handled"] == dialogues.len()));
+    let contacts = report("contacts");
+    for (place, (messages, exit)) in dialogues.into_iter().enumerate() {
+        assert_eq!(contacts["rows"][place]["outcome"], exit, "{messages}");
+    }
+    let counts = ["ai_contained", "ai_confirmed", "ai_assumed", "ai_unanswered"].map(|name| &total[name]);
+    assert_eq!(json!(counts), json!([3, 1, 2, 4]));
+    assert_eq!(report("responses")["total"]["ai_resolution_count"], 3);
+}
