@@ -94,3 +94,10 @@ test("formatted e-mail makes only harmless elements", () => {
   expect(container.querySelector("script, img, i, [onclick]")).toBeNull();
   expect([...container.querySelectorAll("a")].map((link) => link.href)).toEqual(["https://a.example/?a&b"]);
 });
+
+test("formatted e-mail keeps its colours and its list's letters", () => {
+  const html = '<ol type="a" start="0"><li value="3"><font color="red">a</font><font color="url(x)">b</font><mark data-color="yellow">c</mark></li></ol>';
+  const { container } = render(<div>{formatted(html, String)}</div>);
+  expect([...container.querySelectorAll("[data-colour]")].map((one) => one.getAttribute("data-colour"))).toEqual(["red", "yellow"]);
+  expect(container.querySelector('ol[type="a"][start="0"] > li[value="3"]')).not.toBeNull();
+});
