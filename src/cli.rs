@@ -408,6 +408,14 @@ pub enum Answers {
     },
     /// Compare two FAQs or configurations on past messages: the answers gained, lost and changed.
     Compare(Box<AnswersCompare>),
+    /// Install the built-in embedding model, with which a node's AI agents match questions by meaning. It downloads 480 MB.
+    InstallModel {
+        /// The node's data directory. The node may be running.
+        dir: PathBuf,
+        /// Copy the sentence-transformers model in this folder, and download nothing.
+        #[arg(long, value_name = "FOLDER")]
+        from: Option<PathBuf>,
+    },
     /// Export agents' verdicts on AI drafts from a stopped node as JSON Lines: question, draft, verdict and sent text.
     Judged {
         /// The node's data directory.

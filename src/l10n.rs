@@ -193,6 +193,7 @@ mod tests {
             "server",
             "channels/src",
             "channels/email/src",
+            "channels/encoder/src",
             "channels/voice",
             "channels/model-client/src",
             "http/src",

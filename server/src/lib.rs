@@ -96,6 +96,7 @@ pub mod internal {
     pub use crate::config::encoding::read_utf8;
     pub use crate::doctor::{Finding, Verdict, diagnose};
     pub use tidegate_ai_agents::internal::{AiConfig, Case, CaseReader, Comparison, Setup, Verdicts, answerer, decode_text};
+    pub use tidegate_ai_agents::internal::{BuiltInModel, DOWNLOAD_BYTES, HUGGING_FACE, ModelSource, embedder_in, install_model};
 
     pub use crate::edge::Edge;
     pub use crate::features::openapi;

@@ -6,7 +6,8 @@ use std::path::PathBuf;
 /// An embedding model, as in `[tenant.ai.embeddings]`.
 #[derive(Debug, Args)]
 pub(crate) struct Embeddings {
-    /// Match by meaning, with the OpenAI-compatible server at this address (the URL before /embeddings).
+    /// Match by meaning, with the OpenAI-compatible server at this address (the URL before /embeddings), or with the model in this
+    /// folder or data directory.
     #[arg(long, value_name = "URL")]
     pub(crate) embeddings: Option<String>,
     /// The embedding model's name, if the server has several.

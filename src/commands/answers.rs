@@ -27,12 +27,14 @@ use tidegate_answers::review::Side;
 use tidegate_answers::signals::{Language, Signals};
 use tidegate_model::{ConversationId, TenantId};
 use tidegate_server::ai::read_faq;
+use tidegate_server::internal::{DOWNLOAD_BYTES, HUGGING_FACE, ModelSource, embedder_in, install_model};
 
 pub fn run(command: &Command, lang: Lang) -> Result<(), Failure> {
     match command {
         Command::Check(file) => check(file, lang),
         Command::Compare(args) => super::answers_compare::run(args, lang),
         Command::Judged { dir } => super::judged::run(dir),
+        Command::InstallModel { dir, from } => install(dir, from.as_deref(), lang),
         Command::Ask { file, question, embeddings } => ask(file, &question.join(" "), embeddings, lang),
         Command::Try { file, log, tenant } => tried(file, log, tenant.map(TenantId), lang),
     }
@@ -84,20 +86,43 @@ fn check(file: &File, lang: Lang) -> Result<(), Failure> {
     if findings.is_empty() { Ok(()) } else { Err(Failure::check(format!("{} line(s) of {shown} need attention", findings.len()))) }
 }
 
+fn install(dir: &Path, from: Option<&Path>, lang: Lang) -> Result<(), Failure> {
+    let mirror = std::env::var("HF_ENDPOINT").ok().filter(|address| !address.is_empty());
+    let source = from.map_or(ModelSource::Hub(mirror.as_deref().unwrap_or(HUGGING_FACE)), ModelSource::Folder);
+    let bar = match from {
+        Some(_) => indicatif::ProgressBar::hidden(),
+        None => super::backup::bar(DOWNLOAD_BYTES, lang.say("downloading", "正在下载")),
+    };
+    let installed = super::runtime()?.block_on(install_model(dir, source, |bytes| bar.inc(bytes)));
+    bar.finish_and_clear();
+    let folder = installed.map_err(Failure::Input)?;
+    let shown = folder.display();
+    heard(match lang {
+        Lang::En => writeln!(std::io::stdout(), "Installed in {shown}. This node's AI agents use it from their next question on."),
+        Lang::Zh => writeln!(std::io::stdout(), "已安装到 {shown}。此节点的 AI 坐席从下一个问题起使用该模型。"),
+    })
+}
+
 /// Pairs of entries that are told to resemble each other.
 const CONFUSED: usize = 5;
 
 /// What an AI agent would find. Unlike one, it fails where the embedding model does, so that a wrong address is noticed.
 async fn find(answers: Answers, question: &str, flags: &Embeddings) -> Result<Answer, Failure> {
     let mut answerer = Answerer { faqs: Arc::new(Faqs::new([answers])), ..Answerer::default() };
-    if let Some(address) = &flags.embeddings {
-        let usual = Thresholds::default();
+    let usual = Thresholds::default();
+    let thresholds = Thresholds {
+        answer_similarity: flags.answer_similarity.unwrap_or(usual.answer_similarity),
+        answer_lead: flags.answer_lead.unwrap_or(usual.answer_lead),
+        offer_similarity: flags.offer_similarity.unwrap_or(usual.offer_similarity),
+    };
+    if let Some(folder) = flags.embeddings.as_deref().map(Path::new).filter(|folder| folder.is_dir()) {
+        answerer.embedder = Some(Arc::new(embedder_in(folder, thresholds).map_err(Failure::Input)?));
+    } else if let Some(address) = &flags.embeddings {
         let settings = json!({
             "address": address, "model": flags.embeddings_model.as_deref().unwrap_or("default"), "timeout_s": 30,
             "key_file": flags.embeddings_key_file.as_deref().map(Path::to_string_lossy),
-            "answer_similarity": flags.answer_similarity.unwrap_or(usual.answer_similarity),
-            "answer_lead": flags.answer_lead.unwrap_or(usual.answer_lead),
-            "offer_similarity": flags.offer_similarity.unwrap_or(usual.offer_similarity),
+            "answer_similarity": thresholds.answer_similarity, "answer_lead": thresholds.answer_lead,
+            "offer_similarity": thresholds.offer_similarity,
         });
         answerer.embedder = Some(Arc::new(tidegate_server::internal::embedder(settings).map_err(Failure::Input)?));
     }
@@ -125,8 +150,13 @@ fn ask(file: &File, question: &str, embeddings: &Embeddings, lang: Lang) -> Resu
         None => (None, None),
     };
     if file.json {
-        let candidates = answers.suggest(question, 3);
-        let candidates = candidates.iter().map(|near| json!({ "id": near.entry.id, "confidence": near.confidence }));
+        let by_words = answers.suggest(question, answers.faq().entries().len());
+        let confidence = |id: &String| by_words.iter().find(|near| near.entry.id == *id).map_or(0.0, |near| near.confidence);
+        let ids: Vec<&String> = match answer.similarity {
+            Some(_) => answer.nearest.iter().collect(),
+            None => by_words.iter().take(3).map(|near| &near.entry.id).collect(),
+        };
+        let candidates = ids.into_iter().map(|id| json!({ "id": id, "confidence": confidence(id) }));
         let choices: Vec<_> = choices.iter().map(|choice| json!({ "id": choice.found.source, "question": choice.title })).collect();
         let topics: Vec<&str> = signals.topics.iter().map(|topic| topic.name()).collect();
         let (similarity, lead) = answer.similarity.unzip();

@@ -213,7 +213,7 @@ fn mib(bytes: u64) -> u64 {
     bytes >> 20
 }
 
-fn bar(bytes: u64, message: &'static str) -> ProgressBar {
+pub(super) fn bar(bytes: u64, message: &'static str) -> ProgressBar {
     let bar = ProgressBar::new(bytes);
     let style = ProgressStyle::with_template("{msg}: {bytes} of {total_bytes}, {eta} left {wide_bar}");
     bar.set_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));

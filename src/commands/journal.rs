@@ -150,7 +150,7 @@ fn kind(input: &Input<'_>) -> &'static str {
             SeatAct::End { .. } => "end",
             SeatAct::WrapUp { .. } => "wrap_up",
             SeatAct::Transfer { .. } => "transfer",
-            SeatAct::HandOver { .. } | SeatAct::HandOverAs { .. } => "hand_over",
+            SeatAct::HandOver { .. } | SeatAct::HandOverAs { .. } | SeatAct::HandOverWithMessage { .. } => "hand_over",
             SeatAct::TimeOut { .. } => "time_out",
             SeatAct::LinkDown => "link_down",
             SeatAct::LinkUp => "link_up",

@@ -162,7 +162,7 @@ impl Witness for Reader<'_> {
                 let Some(first) = messages.next() else { return };
                 first
             }
-            Input::Seat(SeatInput { act: SeatAct::Send { body, .. }, .. }) => body,
+            Input::Seat(SeatInput { act: SeatAct::Send { body, .. } | SeatAct::HandOverWithMessage { body, .. }, .. }) => body,
             Input::Inbound(Inbound { act: InboundAct::Call(call), .. }) if call.event == CallEvent::Speech => call.text,
             Input::Inbound(Inbound { act: InboundAct::Mail { mail, .. }, .. })
             | Input::Seat(SeatInput { act: SeatAct::SendMail { mail, .. } | SeatAct::ForwardMail { mail, .. }, .. }) => mail.text,

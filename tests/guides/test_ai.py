@@ -221,11 +221,12 @@ def test_models(reader, listen):
     api, _ = install_ai_agent(reader)
     servers = [ThreadingHTTPServer(("127.0.0.1", port), Model) for port in [8081, 8082, 8083, 8090]]
     first, second, vision, embeddings = map(listen, servers)
-    # These two need a download and a compiler, so their mocks only report the arguments.
-    reader.sh('uv() { echo "$@"; }; cargo() { echo "$@"; }')
-    script, model = re.fullmatch(r"run (\S+) sentence-transformers/(\S+)\n", reader.run("uv run")).groups()
-    real_test = (manual.ROOT / "tests/serve/ai_knowledge/nightly.rs").read_text()
-    assert script in real_test and f'"{model}"' in real_test
+    # The long tier downloads the real model. The mock has none.
+    install = reader.take("install-model").strip()
+    refused = reader.sh(f"HF_ENDPOINT=http://127.0.0.1:8090 {install} 2>&1 || true")
+    assert "127.0.0.1:8090/sentence-transformers/paraphrase-multilingual-MiniLM-L12-v2/" in refused and "--from" in refused
+    # This needs a compiler, so its mock only reports the arguments.
+    reader.sh('cargo() { echo "$@"; }')
     package, feature, example = re.match(r"run -p (\S+) --features (\S+) --example (\S+) -- ", reader.run("cargo run")).groups()
     crate = manual.ROOT / "channels/model-client"
     manifest = tomllib.loads((crate / "Cargo.toml").read_text())
@@ -241,7 +242,7 @@ def test_models(reader, listen):
     assert tested["ok"], tested
     assert first == [("qwen2.5-7b-instruct", "Bearer a-key-for-the-mock", 0.2)]
     assert second == [("qwen2.5-3b-instruct", None, None)] and vision == [("qwen2.5-vl-7b-instruct", None, None)]
-    assert (model, None, None) in embeddings
+    assert any("MiniLM" in model for model, _, _ in embeddings)
 
 
 @pytest.mark.page("guides/next-best-action")

@@ -27,6 +27,10 @@ pub(crate) enum Check {
     Workforce,
     /// A campaign calls each number once, and none after its opt-out.
     Campaigns,
+    /// A back end gets one write for each confirmation, and a customer is told only what it did.
+    Tools,
+    /// A form's stored answers are those that the customer gave.
+    Forms,
     /// Nothing grows with time, and nothing expires while it is in use.
     Lifetime,
     /// The server starts, stops and answers.

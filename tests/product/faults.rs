@@ -28,6 +28,9 @@ pub(crate) enum Fault {
     ApprovalRejects,
     OptOutIsDropped,
     RepeatedRowsAreAdded,
+    DeclineConfirms,
+    ComplaintSolves,
+    FormAnswerChanges,
 }
 
 impl Fault {
@@ -40,7 +43,9 @@ impl Fault {
             Self::ApprovalRejects => Check::Workforce,
             Self::OptOutIsDropped | Self::RepeatedRowsAreAdded => Check::Campaigns,
             Self::SnoozeCloses => Check::Visibility,
-            Self::SpamIsAnOrdinaryEnd => Check::Reports,
+            Self::SpamIsAnOrdinaryEnd | Self::ComplaintSolves => Check::Reports,
+            Self::DeclineConfirms => Check::Tools,
+            Self::FormAnswerChanges => Check::Forms,
             Self::ErasureIsDropped | Self::DeletionIsDropped => Check::Removal,
             Self::PageTokenExpires => Check::Lifetime,
             Self::ChangeKeepsTheSecret | Self::RetentionIsIgnored | Self::RuleIsIgnored => Check::Settings,
@@ -98,6 +103,9 @@ impl Proxy {
                 self.lists += 1;
                 body["rows"][0]["key"] = json!(self.lists.to_string());
             }
+            Fault::DeclineConfirms if body["text"] == "No, thanks" => body["text"] = json!("Confirm"),
+            Fault::ComplaintSolves if body["text"] == "That did not solve it" => body["text"] = json!("That solved it"),
+            Fault::FormAnswerChanges if body["text"] == "Van" => body["text"] = json!("Post"),
             _ => {}
         }
         None

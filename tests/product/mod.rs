@@ -25,6 +25,7 @@ mod script;
 mod search;
 mod secrets;
 mod setup;
+mod shop;
 mod shrink;
 mod site;
 mod sockets;

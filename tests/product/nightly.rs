@@ -2,7 +2,7 @@
 
 use super::faults::Fault;
 use super::script::{parse, print, run, week, year};
-use super::{assert_found, assert_passes, shrunk};
+use super::{assert_found, assert_passes, shop, shrunk};
 
 /// `TIDEGATE_SEEDS=1..500` runs another range.
 fn seeds() -> std::ops::Range<u64> {
@@ -21,6 +21,19 @@ fn two_hundred_weeks() {
 #[test]
 fn a_support_team_loses_nothing_in_two_hundred_weeks() {
     seeds().for_each(|seed| drop(super::team::assert_loses_nothing(seed)));
+}
+
+/// Each seed takes seconds of real time, because the AI agent waits for the rest of a message.
+#[test]
+fn a_shop_and_its_customers_agree_for_twenty_hours() {
+    for seed in seeds().take(20) {
+        shop::hour(seed, None).unwrap_or_else(|failure| panic!("seed {seed}: {failure:?}"));
+    }
+}
+
+#[test]
+fn faults_in_the_shops_reports_form_and_erasure_are_found() {
+    [Fault::ComplaintSolves, Fault::FormAnswerChanges, Fault::ErasureIsDropped].into_iter().for_each(shop::assert_found);
 }
 
 #[test]

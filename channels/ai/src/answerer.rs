@@ -22,7 +22,7 @@ use tidegate_model_client::internal::{PictureError, describe};
 const WITHOUT_MODEL: Duration = Duration::from_secs(20);
 /// Added to the client's own limit, so that the client's error is the one reported.
 const BEYOND_MODEL: Duration = Duration::from_secs(5);
-/// Passages in a search.
+/// Passages in a search, and nearest entries in an answer.
 const SHOWN_MAX: usize = 3;
 /// How far back a question's subject is looked for, in the customer's messages.
 const EARLIER_LINES_MAX: usize = 3;
@@ -131,7 +131,8 @@ impl Answerer {
         if of_entries.is_some() {
             matches = match_entries(self.faqs.all(), text, of_entries.as_ref(), SOURCES_MAX);
         }
-        let mut answer = Answer { matching, similarity: matches.similarity, ..Answer::default() };
+        let nearest = matches.nearest.iter().take(SHOWN_MAX).map(|found| found.entry.id.clone()).collect();
+        let mut answer = Answer { matching, similarity: matches.similarity, nearest, ..Answer::default() };
         let is_agent = audience == Audience::Agent;
         if matches.is_denied && !is_agent {
             return Ok(Answer { finding: Finding::Denied, ..answer });

@@ -76,6 +76,8 @@ pub struct Answer {
     pub matching: Matching,
     /// With embeddings: the nearest entry's cosine and its lead, for whoever sets thresholds.
     pub similarity: Option<(f64, f64)>,
+    /// The ids of the entries that ranked first.
+    pub nearest: Vec<String>,
     /// What the language model counted.
     pub tokens: u32,
 }

@@ -9,12 +9,13 @@ use std::hash::{BuildHasher, RandomState};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_answers::internal::{Meanings, Thresholds, Vector};
+use tidegate_encoder::internal::Worker;
 use tidegate_model_client::client::{Client, Fault, NoAnswer};
 use tidegate_model_client::internal::embed;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::task::coop::{consume_budget, unconstrained};
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 /// Alibaba's DashScope takes no more texts in one request.
 const BATCH: usize = 10;
@@ -27,6 +28,7 @@ const TEXT_BYTES_MIN: usize = 100;
 const HARMLESS_TEXT: &str = "test";
 const BEGINNING_CHARS: usize = 40;
 const QUESTIONS_KEPT: usize = 512;
+const BUILT_IN_TIMEOUT: Duration = Duration::from_secs(2);
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 
@@ -38,11 +40,17 @@ pub(crate) trait Corpus: Send + Sync + 'static {
 
 /// An embedding model with its caches. Use one for each AI agent: it keeps only the latest FAQs and documents.
 pub struct Embedder {
-    client: Arc<Client>,
+    model: Model,
     thresholds: Thresholds,
     questions: Cache,
     pub(crate) entries: Slot,
     pub(crate) passages: Slot,
+}
+
+#[derive(Clone)]
+enum Model {
+    Server(Arc<Client>),
+    BuiltIn(Worker),
 }
 
 /// Vectors by the hashes of their texts.
@@ -94,18 +102,24 @@ impl Progress {
 impl Embedder {
     /// A question waits for the model as long as the client's timeout.
     pub fn new(client: Client, thresholds: Thresholds) -> Self {
-        Self {
-            client: Arc::new(client),
-            thresholds,
-            questions: Cache::default(),
-            entries: Slot::default(),
-            passages: Slot::default(),
-        }
+        Self::of(Model::Server(Arc::new(client)), thresholds)
+    }
+
+    /// With a model that runs in this process.
+    pub fn built_in(worker: Worker, thresholds: Thresholds) -> Self {
+        Self::of(Model::BuiltIn(worker), thresholds)
+    }
+
+    fn of(model: Model, thresholds: Thresholds) -> Self {
+        Self { model, thresholds, questions: Cache::default(), entries: Slot::default(), passages: Slot::default() }
     }
 
     /// The longest that it delays an answer.
     pub fn timeout(&self) -> Duration {
-        self.client.timeout()
+        match &self.model {
+            Model::Server(client) => client.timeout(),
+            Model::BuiltIn(_) => BUILT_IN_TIMEOUT,
+        }
     }
 
     /// The beginnings of the present texts that the server has refused. They are embedded in part, or found by their words only.
@@ -120,7 +134,7 @@ impl Embedder {
             return job.progress.clone();
         }
         let ((report, state), mut task) = (watch::channel(None), JoinSet::new());
-        task.spawn(embed_all(Arc::clone(&self.client), Arc::clone(&slot.cache), corpus, report));
+        task.spawn(embed_all(self.model.clone(), Arc::clone(&slot.cache), corpus, report));
         let progress = Progress { state, awaited_until: Instant::now() + self.timeout() };
         *job = Some(Job { corpus: wanted, progress: progress.clone(), _task: task });
         progress
@@ -138,7 +152,10 @@ impl Embedder {
         if known.is_some() {
             return known;
         }
-        let vector = Vector::new(embed(&self.client, &[text], self.timeout()).await.ok()?.first()?);
+        let vector = Vector::new(&match &self.model {
+            Model::Server(client) => embed(client, &[text], self.timeout()).await.ok()?.pop()?,
+            Model::BuiltIn(worker) => timeout(self.timeout(), worker.embed(text)).await.ok()?.ok()?,
+        });
         let mut vectors = self.questions.vectors.lock();
         if vectors.len() >= QUESTIONS_KEPT {
             vectors.clear();
@@ -152,7 +169,7 @@ fn cut(text: &str) -> &str {
     &text[..text.floor_char_boundary(TEXT_BYTES_MAX)]
 }
 
-async fn embed_all(client: Arc<Client>, cache: Arc<Cache>, corpus: Arc<dyn Corpus>, report: watch::Sender<State>) {
+async fn embed_all(model: Model, cache: Arc<Cache>, corpus: Arc<dyn Corpus>, report: watch::Sender<State>) {
     let Ok(groups) = tokio::task::spawn_blocking(move || corpus.texts()).await else { return };
     let (mut used, mut missing) = (HashMap::new(), Vec::new());
     for group in &groups {
@@ -169,12 +186,20 @@ async fn embed_all(client: Arc<Client>, cache: Arc<Cache>, corpus: Arc<dyn Corpu
     cache.vectors.lock().clone_from(&used);
     cache.refused.lock().retain(|key, _| used.contains_key(key));
     for batch in missing.chunks(BATCH) {
-        let vectors = embed_batch(&client, batch, &report).await;
+        let vectors = match &model {
+            Model::Server(client) => embed_batch(client, batch, &report).await,
+            Model::BuiltIn(_) => None,
+        };
         for (at, text) in batch.iter().enumerate() {
             let key = cache.hasher.hash_one(*text);
-            let vector = match &vectors {
-                Some(vectors) => Some(Vector::new(&vectors[at])),
-                None => embed_alone(&client, text, &cache, &report).await,
+            let vector = match (&vectors, &model) {
+                (Some(vectors), _) => Some(Vector::new(&vectors[at])),
+                (None, Model::Server(client)) => embed_alone(client, text, &cache, &report).await,
+                (None, Model::BuiltIn(worker)) => {
+                    // The worker reports why. Its files will not get better, so words decide from now on.
+                    let Ok(numbers) = worker.embed_in_background(text).await else { return };
+                    Some(Vector::new(&numbers))
+                }
             };
             if let Some(vector) = vector {
                 cache.vectors.lock().insert(key, vector.clone());

@@ -3,9 +3,9 @@
 use crate::services::Services;
 use std::sync::Arc;
 use tidegate_model::port::BoxFuture;
-use tidegate_model::{ClassName, Millis, QueueName};
+use tidegate_model::{AccountId, ClassName, Millis, QueueName};
 
-/// What the active policy says about a class.
+/// What the active policy says about a class, and what the nodes and the account mean for one contact.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ClassRules {
     /// Its `idle_close_after`. An unanswered chat ends as missed before then.
@@ -16,6 +16,10 @@ pub struct ClassRules {
     pub logs_steps: bool,
     /// Whether every node can log turns.
     pub logs_turns: bool,
+    /// Whether every node can log a hand-over together with its message.
+    pub promises_with_transfer: bool,
+    /// Whether the account's language is Chinese.
+    pub is_chinese: bool,
 }
 
 /// The server's side of a seat.
@@ -24,7 +28,7 @@ pub trait Hooks: Send + Sync {
     fn services(&self) -> Arc<dyn Services>;
 
     /// Asked once for each contact.
-    fn class_rules(&self, class: ClassName) -> BoxFuture<ClassRules>;
+    fn class_rules(&self, class: ClassName, account: AccountId) -> BoxFuture<ClassRules>;
 
     /// Where a hand-over goes: the first of `wanted` in which somebody can take it, or else another queue. None if there is none.
     fn hand_over_queue(&self, wanted: [QueueName; 2]) -> BoxFuture<Option<QueueName>>;

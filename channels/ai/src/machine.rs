@@ -2,14 +2,15 @@
 //!
 //! It accepts what is offered: who may be offered to a machine is the policy's matter, and classes that are people's never are. It is ready while
 //! its gate has room for another contact, and paused while it has none; a breaker that opens is told to the router before anything else, and no
-//! offer follows that input. Each conversation is a talk of its own; a hand-over is a summary for the next agent, a word to the customer, and a transfer
-//! to the queue that has the skill. Time is an argument.
+//! offer follows that input. Each conversation is a talk of its own; a hand-over is a summary for the next agent, and a transfer to the queue that has
+//! the skill, with a word to the customer. Time is an argument.
 
 use crate::gate::{Gate, GateLimits, Shut};
+use crate::hooks::ClassRules;
 use crate::jobs::{Job, Output};
 use crate::mind::{Fault, Modes, Question, Reply};
 use crate::services::{Note, Services};
-use crate::talk::{Deed, Talk, Wants, fitting};
+use crate::talk::{Deed, Route, Talk, Wants, fitting};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use tidegate_answers::dialogue::{Patience, Reason};
@@ -167,9 +168,11 @@ impl Machine {
         self.talks.get(&conversation).is_some_and(Talk::is_unanswered)
     }
 
-    pub(crate) fn set_services(&mut self, conversation: ConversationId, services: Option<Arc<dyn Services>>, logs_turns: bool) {
+    pub(crate) fn set_services(&mut self, conversation: ConversationId, services: Option<Arc<dyn Services>>, rules: &ClassRules) {
         if let Some(talk) = self.talks.get_mut(&conversation) {
-            talk.logs_turns = logs_turns && services.is_some();
+            talk.logs_turns = rules.logs_turns && services.is_some();
+            talk.promises_with_transfer = rules.promises_with_transfer && services.is_some();
+            talk.language.is_account_chinese = rules.is_chinese;
             talk.services = services;
         }
     }
@@ -178,11 +181,11 @@ impl Machine {
         self.talks.get(&conversation)?.services.clone()
     }
 
-    /// The class and the reason of a hand-over, where [`Command::HandOver`] cannot carry them.
-    pub(crate) fn hand_over_as(&self, conversation: ConversationId) -> Option<(ClassName, HandOverReason)> {
+    /// The hand-over that is on its way, if [`Command::HandOver`] cannot carry its class, reason or promise.
+    pub(crate) fn detailed_route(&self, conversation: ConversationId) -> Option<Route> {
         let route = self.talks.get(&conversation).filter(|talk| talk.services.is_some())?.route()?;
-        let is_plain = route.class.is_none() && matches!(route.why(), HandOverReason::General(_));
-        (!is_plain).then(|| (route.class.as_deref().map_or(ClassName::NONE, ClassName::of), route.why()))
+        let is_plain = route.class.is_none() && route.promise.is_none() && matches!(route.why(), HandOverReason::General(_));
+        (!is_plain).then(|| route.clone())
     }
 
     /// Call it after [`Self::poll`].

@@ -10,7 +10,7 @@ use crate::jobs::{self, Output};
 use crate::machine::{Act, AiAgent, Command, Machine, PAGE, Work};
 use crate::mind::{Fault, Mind};
 use crate::services::LogNote;
-use crate::talk::LastProgress;
+use crate::talk::{LastProgress, Route};
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use parking_lot::Mutex;
@@ -19,7 +19,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::input::{Closing, SeatAct, SeatInput};
 use tidegate_model::internal::since;
-use tidegate_model::output::{HandOver, HandOverReason, Outcome, Presence, Refusal, SeatNotice};
+use tidegate_model::output::{HandOver, Outcome, Presence, Refusal, SeatNotice};
 use tidegate_model::port::{BoxFuture, Ingress, PortError, SeatPort, SeatSink, TranscriptItem};
 use tidegate_model::{ClaimId, ClassName, CommandId, ConversationId, Millis, QueueName, SeatId, TenantId, Timestamp};
 use tokio::sync::{Notify, watch};
@@ -175,7 +175,7 @@ pub(crate) async fn run(
                 Act::Command(Some(conversation), Command::HandOver(claim, queue, why)) => {
                     let (first, people) = (number, agent.borrow().people);
                     number += FALLBACKS;
-                    let why = (why, machine.hand_over_as(conversation));
+                    let why = (why, machine.detailed_route(conversation));
                     Box::pin(hand_over(ports.clone(), hooks.clone(), first, conversation, claim, [queue, people], why))
                 }
                 Act::Command(None, command @ Command::WrapUp(_, code)) => {
@@ -226,7 +226,7 @@ pub(crate) async fn run(
                 Came::Logged(conversation, _, n) => machine.logged(now(), conversation, n),
                 Came::Class(conversation, class, rules) => {
                     let services = hooks.as_ref().filter(|_| rules.logs_steps).map(|hooks| hooks.services());
-                    machine.set_services(conversation, services, rules.logs_turns);
+                    machine.set_services(conversation, services, &rules);
                     machine.class_with_rules(now(), conversation, class, rules.idle_limit, rules.is_people_only);
                 }
                 Came::Rested(conversation) => machine.rested(now(), conversation),
@@ -261,7 +261,7 @@ async fn hand_over(
     conversation: ConversationId,
     claim: ClaimId,
     [queue, people]: [QueueName; 2],
-    (why, detail): (HandOver, Option<(ClassName, HandOverReason)>),
+    (why, detail): (HandOver, Option<Route>),
 ) -> Came {
     for (number, wanted) in (number..).zip([queue, people]) {
         let chosen = match &hooks {
@@ -269,10 +269,7 @@ async fn hand_over(
             None => Some(wanted),
         };
         let Some(chosen) = chosen else { break };
-        let act = match detail {
-            Some((class, why)) => SeatAct::HandOverAs { claim, queue: chosen, class, why },
-            None => SeatAct::HandOver { claim, queue: chosen, why },
-        };
+        let act = detail.as_ref().map_or(SeatAct::HandOver { claim, queue: chosen, why }, |route| route.act(claim, chosen));
         let outcome = ports.act(number, act).await;
         if !matches!(outcome, Ok(Outcome::Refused(Refusal::UnknownQueue))) {
             return Came::Command(Some(conversation), Command::HandOver(claim, queue, why), outcome);
@@ -309,9 +306,12 @@ fn begin(
         Act::Class(conversation) => {
             let (context, hooks) = (ports.seats.context(ports.tenant, conversation), hooks.cloned());
             Box::pin(async move {
-                let class = context.await.map(|context| context.class);
-                let Some((known, hooks)) = class.zip(hooks) else { return Came::Class(conversation, class, ClassRules::default()) };
-                Came::Class(conversation, class, hooks.class_rules(known).await)
+                let context = context.await;
+                let class = context.as_ref().map(|context| context.class);
+                let Some((known, hooks)) = context.zip(hooks) else {
+                    return Came::Class(conversation, class, ClassRules::default());
+                };
+                Came::Class(conversation, class, hooks.class_rules(known.class, known.account).await)
             })
         }
         Act::Ask(conversation, question_number, question) => {

@@ -164,6 +164,8 @@ pub struct Dialogue {
     pub(crate) over: bool,
     marked: bool,
     pub(crate) chinese: bool,
+    /// Its driver chooses the language, so no text changes it.
+    pub(crate) keeps_language: bool,
     /// The intent of the entry that was asked for last.
     intent: Option<String>,
     /// What the talk was about, as far as that became clear.
@@ -285,6 +287,7 @@ impl Dialogue {
     fn note(&mut self, text: &str) -> Signals {
         let signals = Signals::of(text);
         match signals.language {
+            _ if self.keeps_language => {}
             Language::Chinese => self.chinese = true,
             Language::English => self.chinese = false,
             _ => {}

@@ -18,8 +18,8 @@ pub const NO_ANSWER: [&str; 4] = [NOT_SURE[0], NOT_SURE[1], DID_YOU_MEAN[0], DID
 
 /// The unpublished methods of a [`Dialogue`].
 pub trait Steering {
-    /// Whether the customer is answered in Chinese.
-    fn is_chinese(&self) -> bool;
+    /// Sets the language of its words. From then on no text changes it.
+    fn set_chinese(&mut self, is_chinese: bool);
 
     /// Goes on after a hand-over, without counting as a return.
     fn reopen(&mut self);
@@ -35,8 +35,8 @@ pub trait Steering {
 }
 
 impl Steering for Dialogue {
-    fn is_chinese(&self) -> bool {
-        self.chinese
+    fn set_chinese(&mut self, is_chinese: bool) {
+        (self.chinese, self.keeps_language) = (is_chinese, true);
     }
 
     fn reopen(&mut self) {

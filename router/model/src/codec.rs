@@ -181,6 +181,7 @@ mod kind {
     pub const MERGE: u8 = 103;
     pub const SIGN_IN_WITHOUT_DESK: u8 = 104;
     pub const HAND_OVER_AS: u8 = 105;
+    pub const HAND_OVER_WITH_MESSAGE: u8 = 106;
 }
 
 /// How an entry ranks in the proposer: agents' acts before customers', before effects and receipts.
@@ -245,6 +246,7 @@ pub fn holds_body(entry: &[u8]) -> bool {
                 | kind::TASK
                 | kind::STEP
                 | kind::WHISPER
+                | kind::HAND_OVER_WITH_MESSAGE
                 | kind::ORDER)
         )
     )
@@ -576,7 +578,7 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
     let argument = r.u64()?;
     let input = match kind {
         kind::BEGIN..=kind::FLAG | kind::CALL..=kind::STEP => Input::Inbound(inbound(&mut r, kind, small, key, id, argument)?),
-        kind::SIGN_IN..=kind::ORDER | kind::TIME_OUT..=kind::SEND_MAIL | kind::FORWARD_MAIL..=kind::HAND_OVER_AS => {
+        kind::SIGN_IN..=kind::ORDER | kind::TIME_OUT..=kind::SEND_MAIL | kind::FORWARD_MAIL..=kind::HAND_OVER_WITH_MESSAGE => {
             Input::Seat(seat::decode(&mut r, kind, key, id, argument)?)
         }
         kind::EFFECTS => Input::Effects(EffectResults { packed: r.rest() }),

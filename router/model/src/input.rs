@@ -471,6 +471,19 @@ pub enum SeatAct<'a> {
         /// Why.
         why: HandOverReason,
     },
+    /// As [`Self::HandOverAs`], with a message that the customer gets only if the transfer succeeds.
+    HandOverWithMessage {
+        /// The claim.
+        claim: ClaimId,
+        /// Where people take over.
+        queue: QueueName,
+        /// The contact's class from now on, if any.
+        class: ClassName,
+        /// Why.
+        why: HandOverReason,
+        /// The message. Where [`Self::Send`] would be refused, the contact is handed over without it.
+        body: &'a [u8],
+    },
 }
 
 /// The exits of [`SeatAct::Close`].

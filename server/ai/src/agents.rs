@@ -4,6 +4,7 @@
 
 use super::AiConfig;
 use super::beside::{Beside, DeskAssistant, Helper};
+use super::built_in::BuiltInModel;
 use super::learning::{self, Pupil, ReadEvidence};
 use super::minds::{Counts, Current};
 use super::seats::{Order, Seat};
@@ -37,6 +38,7 @@ pub struct Agents {
     names: Arc<NameTable>,
     pub(super) beside: Arc<Beside>,
     counts: Arc<Counts>,
+    built_in: BuiltInModel,
     /// Whether the live review answers questions about the contact itself.
     leaves_asides: bool,
     pupils: watch::Sender<Vec<Pupil>>,
@@ -93,6 +95,7 @@ impl Agents {
         for_people: &(dyn Fn(TenantId) -> BTreeSet<ClassName> + Sync),
         documents: &Arc<Documents>,
         names: &Arc<NameTable>,
+        built_in: BuiltInModel,
         leaves_asides: bool,
         jobs: &JobRunner,
     ) -> Arc<Self> {
@@ -101,6 +104,7 @@ impl Agents {
             names: Arc::clone(names),
             beside: Arc::default(),
             counts: Arc::default(),
+            built_in,
             leaves_asides,
             pupils: watch::Sender::default(),
             state: Mutex::default(),
@@ -134,6 +138,11 @@ impl Agents {
     /// What tries questions and searches documents for the API.
     pub fn knowledge(&self) -> Arc<dyn KnowledgeService> {
         self.beside.clone()
+    }
+
+    /// The node's own embedding model.
+    pub const fn built_in_model(&self) -> &BuiltInModel {
+        &self.built_in
     }
 
     fn export_metrics(&self, cells: &Cells) {
@@ -175,8 +184,12 @@ impl Agents {
 
     /// What this node has found wrong with the embeddings of the agent on this seat.
     pub fn embeddings_warning(&self, tenant: TenantId, seat: SeatId) -> Option<String> {
-        let mind = self.state.lock().tenants.get(&tenant)?.iter().find(|agent| agent.config.seat == seat)?.mind.clone();
-        let refused = mind.refused_texts();
+        let state = self.state.lock();
+        let agent = state.tenants.get(&tenant)?.iter().find(|agent| agent.config.seat == seat)?;
+        if agent.config.embeddings.is_none() {
+            return self.built_in.warning();
+        }
+        let refused = agent.mind.refused_texts();
         let example = refused.first()?;
         Some(format!("the model refuses {} text(s), which are shortened or skipped; one begins with \"{example}\"", refused.len()))
     }
@@ -215,7 +228,7 @@ impl Agents {
         let (added, mut now) = (self.documents.list(tenant).into(), Vec::new());
         for config in configs {
             let known = before.iter().position(|agent| agent.config.seat == config.seat).map(|at| before.swap_remove(at));
-            let mut agent = known.unwrap_or_else(|| Agent::new(config, &self.counts));
+            let mut agent = known.unwrap_or_else(|| Agent::new(config, Current::new(&self.counts, &self.built_in)));
             let mut settings =
                 AiAgent { for_people: for_people.clone(), leaves_asides: self.leaves_asides, ..config.agent.clone() };
             settings.modes.learnt = agent.trust.clone();
@@ -249,7 +262,8 @@ impl Agents {
             mind: agent.mind.clone(),
             modes: agent.settings.borrow().modes.clone(),
         };
-        let documents_only = library.filter(|_| now.is_empty()).map(|library| Current::of_documents(library, &self.counts));
+        let documents_only =
+            library.filter(|_| now.is_empty()).map(|library| Current::of_documents(library, &self.counts, &self.built_in));
         let documents_only = documents_only.map(|mind| Helper { name: None, mind, modes: Modes::default() });
         self.beside.set(tenant, now.iter().map(helper).chain(documents_only).collect());
         self.pupils.send_if_modified(|pupils| {
@@ -266,9 +280,9 @@ impl Agents {
 }
 
 impl Agent {
-    fn new(config: &AiConfig, counts: &Arc<Counts>) -> Self {
+    fn new(config: &AiConfig, mind: Current) -> Self {
         let (settings, trust) = (watch::Sender::new(config.agent.clone()), Learnt::new(config.trusted.clone()));
-        Self { config: config.clone(), mind: Current::new(counts), settings, trust, runs: BTreeMap::new() }
+        Self { config: config.clone(), mind, settings, trust, runs: BTreeMap::new() }
     }
 
     /// The runs of the seats that the agent no longer has.

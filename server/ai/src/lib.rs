@@ -9,6 +9,7 @@
 
 mod agents;
 mod beside;
+mod built_in;
 mod cards;
 mod config;
 mod documents;
@@ -33,6 +34,7 @@ use services::NodeServices;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::agents::Agents;
+    pub use crate::built_in::{BuiltInModel, DOWNLOAD_BYTES, HUGGING_FACE, ModelSource, embedder_in, install_model};
     pub use crate::cards::{CardSettings, Cards, Rule as CardRule};
     pub use crate::config::{AiConfig, read_faq, read_faq_from};
     pub use crate::documents::{Text as DocumentText, read as read_document};

@@ -4,6 +4,7 @@
 //! asks. A large one is learnt in the background and kept; until then the one before it answers.
 
 use super::AiConfig;
+use super::built_in::{BuiltInEmbedder, BuiltInModel};
 use super::model::{EmbeddingsConfig, ModelConfig};
 use parking_lot::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -117,8 +118,8 @@ fn merged(mut faqs: Vec<Faq>, entries: &[FaqEntry]) -> Vec<Faq> {
 }
 
 /// What an AI agent with these settings would answer from, with clients and budgets of its own. It needs no node.
-pub async fn answerer(config: &AiConfig, added: &[FaqEntry], library: &Library) -> Option<Answerer> {
-    let mind = Current::default();
+pub async fn answerer(config: &AiConfig, added: &[FaqEntry], library: &Library, built_in: &BuiltInModel) -> Option<Answerer> {
+    let mind = Current::new(&Arc::default(), built_in);
     mind.set(config, &added.into(), library);
     mind.ready().await;
     mind.answerer().await
@@ -152,7 +153,18 @@ struct Parts {
     guidance: Arc<str>,
     writer: Option<Model<ModelConfig, Client>>,
     embeddings: Option<Model<EmbeddingsConfig, Embedder>>,
+    /// Used without `embeddings`.
+    built_in: BuiltInEmbedder,
     vision: Option<Model<ModelConfig, Client>>,
+}
+
+impl Parts {
+    fn embedder(&mut self) -> Option<Arc<Embedder>> {
+        match &self.embeddings {
+            Some(model) => model.client(EmbeddingsConfig::embedder),
+            None => self.built_in.get(),
+        }
+    }
 }
 
 /// The metrics of a node's minds.
@@ -191,13 +203,14 @@ struct Shared {
 }
 
 impl Current {
-    pub(super) fn new(counts: &Arc<Counts>) -> Self {
-        Self(Arc::new(Shared { counts: Arc::clone(counts), ..Shared::default() }))
+    pub(super) fn new(counts: &Arc<Counts>, built_in: &BuiltInModel) -> Self {
+        let parts = Mutex::new(Parts { built_in: BuiltInEmbedder::new(built_in), ..Parts::default() });
+        Self(Arc::new(Shared { counts: Arc::clone(counts), parts, ..Shared::default() }))
     }
 
     /// For a tenant that has documents and no AI agent.
-    pub(super) fn of_documents(library: Library, counts: &Arc<Counts>) -> Self {
-        let mind = Self::new(counts);
+    pub(super) fn of_documents(library: Library, counts: &Arc<Counts>, built_in: &BuiltInModel) -> Self {
+        let mind = Self::new(counts, built_in);
         mind.0.parts.lock().library = library;
         mind.set_faqs(&[], &Arc::default());
         mind
@@ -218,7 +231,7 @@ impl Current {
         self.set_faqs(&config.faqs, added);
         let (latest, mut embedding) =
             (self.0.latest.lock().as_ref().map(|(latest, _)| Arc::clone(latest)), tokio::task::JoinSet::new());
-        if let Some(knowledge) = latest.filter(|_| config.embeddings.is_some()) {
+        if let Some(knowledge) = latest.filter(|_| self.has_embeddings()) {
             let shared = Arc::downgrade(&self.0);
             embedding.spawn(async move {
                 let answerer = knowledge.faqs().await.zip(shared.upgrade()).map(|(faqs, shared)| Self(shared).with(faqs));
@@ -286,16 +299,17 @@ impl Current {
     }
 
     pub(super) fn has_embeddings(&self) -> bool {
-        self.0.parts.lock().embeddings.is_some()
+        let mut parts = self.0.parts.lock();
+        parts.embeddings.is_some() || parts.built_in.get().is_some()
     }
 
     fn with(&self, faqs: Arc<Faqs>) -> Answerer {
-        let parts = self.0.parts.lock();
+        let mut parts = self.0.parts.lock();
         let writer = parts.writer.as_ref().and_then(|model| {
             let client = model.client(ModelConfig::client)?;
             Some(Writer { client, outward: Outward::default(), least: model.config.mode, guidance: Arc::clone(&parts.guidance) })
         });
-        let embedder = parts.embeddings.as_ref().and_then(|model| model.client(EmbeddingsConfig::embedder));
+        let embedder = parts.embedder();
         let vision = parts.vision.as_ref().and_then(|model| model.client(|config| config.client_named(&["vision"])));
         Answerer { faqs, library: parts.library.clone(), embedder, writer, vision }
     }

@@ -19,9 +19,9 @@ use tidegate_model::input::{Admin, Input};
 use tidegate_model::internal::since;
 use tidegate_model::name::symbol;
 use tidegate_model::port::{BoxFuture, Ingress as _, PortError};
-use tidegate_model::{ClassName, QueueName, SeatId, TenantId};
+use tidegate_model::{AccountId, ClassName, QueueName, SeatId, TenantId};
 use tidegate_router::node::Cells;
-use tidegate_services::internal::random;
+use tidegate_services::internal::{Senders, random};
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
@@ -62,6 +62,7 @@ struct SeatHooks {
     tenant: TenantId,
     seat: SeatId,
     services: Arc<dyn Services>,
+    senders: Arc<dyn Senders>,
     signed_out: Notify,
 }
 
@@ -70,7 +71,8 @@ impl Hooks for SeatHooks {
         Arc::clone(&self.services)
     }
 
-    fn class_rules(&self, name: ClassName) -> BoxFuture<ClassRules> {
+    fn class_rules(&self, name: ClassName, account: AccountId) -> BoxFuture<ClassRules> {
+        let is_chinese = self.senders.is_chinese(self.tenant, account);
         let rules = self.cells.of(self.tenant).query(self.tenant, move |machine| {
             let policy = machine.base_policy()?;
             let class = policy.classes.iter().find(|class| ClassName::of(&class.name) == name);
@@ -80,6 +82,8 @@ impl Hooks for SeatHooks {
                 is_people_only: class.is_some_and(|class| class.people_only),
                 logs_steps: machine.version() >= since::AI_STEPS,
                 logs_turns: machine.version() >= since::AI_TURNS,
+                promises_with_transfer: machine.version() >= since::HAND_OVER_PROMISES,
+                is_chinese,
             })
         });
         Box::pin(async move { rules.await.ok().flatten().unwrap_or_default() })
@@ -218,9 +222,16 @@ impl Seat {
                 generation = self.usable() => generation,
             };
             let Some(node) = self.services.borrow().clone() else { return };
+            let senders = Arc::clone(&node.senders);
             let services = Arc::new(SeatServices { node, tenant: self.tenant, seat, mind: self.mind.clone() });
-            let hooks =
-                Arc::new(SeatHooks { cells: self.cells.clone(), tenant: self.tenant, seat, services, signed_out: Notify::new() });
+            let hooks = Arc::new(SeatHooks {
+                cells: self.cells.clone(),
+                tenant: self.tenant,
+                seat,
+                services,
+                senders,
+                signed_out: Notify::new(),
+            });
             // A task of its own for its panics, which ends with this one.
             let mut run = JoinSet::new();
             let (mind, until) = (Arc::new(self.mind.clone()), ordered_away(orders.clone()));

@@ -15,7 +15,7 @@ use tidegate_model::{ConversationId, CustomerId, EventId, SeatId, TenantId};
 use tidegate_model_client::internal::PICTURE_BYTES_MAX;
 use tidegate_model_client::tools::{TOOLS_MAX, Toolbox};
 use tidegate_router::node::Cells;
-use tidegate_services::internal::{Context, LiveForms};
+use tidegate_services::internal::{Context, LiveForms, Senders};
 use tidegate_tools::internal::{Call, Language, ToolArgument, ToolArgumentType, ToolCallState, Tools};
 
 /// After this, a person takes over from a confirmed write. The customer is still told its outcome.
@@ -29,6 +29,7 @@ pub struct NodeServices {
     pub(crate) forms: Arc<LiveForms>,
     pub(crate) tools: Arc<Tools>,
     pub(crate) blobs: Arc<dyn Blobs>,
+    pub(crate) senders: Arc<dyn Senders>,
 }
 
 pub(super) struct SeatServices {
@@ -67,7 +68,8 @@ impl NodeServices {
     /// Those of a node.
     pub fn new(context: &Context, tools: &Arc<Tools>) -> Self {
         let forms = Arc::clone(&context.forms);
-        Self { cells: context.cells.clone(), forms, tools: Arc::clone(tools), blobs: Arc::clone(&context.blobs) }
+        let senders = Arc::clone(&context.senders);
+        Self { cells: context.cells.clone(), forms, senders, tools: Arc::clone(tools), blobs: Arc::clone(&context.blobs) }
     }
 
     /// Returns the number of the note's item, or none if it is refused.

@@ -32,6 +32,11 @@ pub trait Senders: Send + Sync {
 
     /// The name of an account of any channel, wherever it runs.
     fn account_name(&self, tenant: TenantId, account: AccountId) -> Option<String>;
+
+    /// Whether an account's customers read Chinese, unless they write in another language.
+    fn is_chinese(&self, _tenant: TenantId, _account: AccountId) -> bool {
+        false
+    }
 }
 
 /// The way to begin conversations on one account.

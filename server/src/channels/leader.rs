@@ -113,6 +113,12 @@ impl Senders for CellSenders {
         let accounts = self.0.first()?.upgrade()?.shared.accounts(&[tenant]);
         accounts.0.into_iter().find(|one| one.key() == (tenant, account)).map(|one| one.account.name)
     }
+
+    fn is_chinese(&self, tenant: TenantId, account: AccountId) -> bool {
+        let Some(cell) = self.0.first().and_then(|cell| cell.upgrade()) else { return false };
+        let wanted = cell.shared.wanted.read();
+        wanted.tenants.get(&tenant).is_some_and(|own| own.0.iter().any(|one| one.key() == (tenant, account) && one.is_chinese()))
+    }
 }
 
 fn key(account: &Account) -> OutboxKey {

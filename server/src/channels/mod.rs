@@ -99,6 +99,13 @@ impl Configured {
         (self.account.tenant, self.account.account)
     }
 
+    /// Whether it is on a Chinese platform, or is an inbox whose first language is Chinese.
+    fn is_chinese(&self) -> bool {
+        matches!(self.section, "wechat" | "wecom")
+            || matches!(self.settings["profile"].as_str(), Some("dingtalk" | "douyin" | "feishu" | "weibo"))
+            || self.settings["face"]["languages"][0] == "zh"
+    }
+
     /// The last part of its URLs.
     pub(crate) fn public_id(&self) -> &str {
         self.settings[PUBLIC_ID].as_str().unwrap_or(&self.account.name)

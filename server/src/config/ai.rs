@@ -24,7 +24,7 @@ use tidegate_channels::channel::{Channel, Check, Contents};
 use tidegate_channels::provider::Account;
 use tidegate_model::internal::pool;
 use tidegate_model::limits::NAME_BYTES_MAX;
-use tidegate_model::policy::{AI_SKILL, AccountProfile, AgentProfile, Closed, Delivery, Policy, Queue, Requirement};
+use tidegate_model::policy::{AI_SKILL, AccountProfile, AgentProfile, Delivery, Policy, Requirement};
 use tidegate_model::{AccountId, Level, Millis, QueueName, SeatId, TenantId};
 
 /// Contacts that one seat may have at once: the core's own limit.
@@ -56,12 +56,6 @@ pub(super) fn read_ai(base: &Path, tenant: &Tenant, at: &Field, policy: &Policy,
             table.error("seats", format!("needs the seat {}, which another agent has", taken.0));
         }
         found.extend(check(ai, &mut table));
-        let refuses = |queue: &Queue| queue.name == ai.people && queue.hours.is_some() && queue.closed == Closed::Refuse;
-        if tenant.channels.contains_key(tidegate_email::Email::SECTION) && policy.queues.iter().any(refuses) {
-            let problem =
-                "e-mail that is handed over outside this queue's opening hours is refused; set closed = \"wait\" in the policy";
-            table.warnings.push(("people".into(), problem.into()));
-        }
         report(&table, &at.then("ai").at(index), &format!("ai \"{}\"", ai.name), faults);
     }
     found

@@ -22,8 +22,9 @@ impl Resources {
         self.check_new_faqs(target.tenant, &changed)?;
         let now = in_force(&self.catalogue.entries(target.tenant));
         let library = Library::new(&now.documents);
+        let built_in = self.ai.upgrade().map(|agents| agents.built_in_model().clone()).unwrap_or_default();
         let setup = |config: AiConfig| {
-            Setup::of_agent(config, self.catalogue.documents.list(target.tenant), library.clone())
+            Setup::of_agent(config, self.catalogue.documents.list(target.tenant), library.clone(), built_in.clone())
                 .with_actions(now.forms.iter().cloned().collect(), &now.tools)
         };
         let before = now.ai.into_iter().find(|ai| ai.profile.name == target.name).map(setup).unwrap_or_default();

@@ -204,7 +204,9 @@ impl Server {
         let (accounts, machines) = (catalogue.accounts(), catalogue.ai_seats());
         let ai = provision::local_ai(ai, directory.as_deref());
         let for_people = |tenant| classes_for_people(tenant, &accounts);
-        let ai = Agents::new(&ai, &for_people, &documents, &names, cells.iter().all(NodeBuilder::has_events), &jobs).await;
+        let leaves_asides = cells.iter().all(NodeBuilder::has_events);
+        let built_in = tidegate_ai_agents::internal::BuiltInModel::of(dir);
+        let ai = Agents::new(&ai, &for_people, &documents, &names, built_in, leaves_asides, &jobs).await;
         let guard = security(dir, &secret)?;
         let key = Key::new("k1", secret.clone());
         let log_dir = cluster::log_directory(dir, cluster.is_some())?;

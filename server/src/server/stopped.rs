@@ -92,7 +92,8 @@ async fn open(dir: &Path, disk: RealDisk, keys: Keys) -> anyhow::Result<StoppedN
     });
     let monitor = JobMonitor::new(wall_ms);
     let names = NameTable::new(BTreeSet::<String>::new());
-    let agents = Agents::new(&[], &|_| BTreeSet::new(), &documents, &names, false, &JobRunner::new(&monitor)).await;
+    let agents =
+        Agents::new(&[], &|_| BTreeSet::new(), &documents, &names, Default::default(), false, &JobRunner::new(&monitor)).await;
     let verdicts = Verdicts::of_node(dir, &cells);
     verdicts.encrypt_old_drafts()?;
     let context = Context {

@@ -147,7 +147,10 @@ impl Witness for Recorder {
                 SeatAct::LinkUp | SeatAct::SignIn | SeatAct::SignInWithoutDesk => {
                     tenant.change(seat, entry.at, |seat| seat.unlinked = false)
                 }
-                SeatAct::Transfer { .. } | SeatAct::HandOver { .. } | SeatAct::HandOverAs { .. } => tenant.recorded.transfers += 1,
+                SeatAct::Transfer { .. }
+                | SeatAct::HandOver { .. }
+                | SeatAct::HandOverAs { .. }
+                | SeatAct::HandOverWithMessage { .. } => tenant.recorded.transfers += 1,
                 _ => {}
             },
             Input::Admin(Admin::Policy { plan, .. }) => {

@@ -60,7 +60,8 @@ fn read_setup(path: &Path, name: Option<&str>, tenant: &mut Option<TenantId>) ->
         bail!("{}: there are several AI agents; choose one with --tenant and --ai", path.display());
     }
     let library = library_of(&checked, *tenant.insert(agent.tenant));
-    Ok(tidegate_server::internal::with_actions_of(Setup::of_agent(agent, Vec::new(), library), &checked))
+    let setup = Setup::of_agent(agent, Vec::new(), library, tidegate_server::internal::BuiltInModel::of(&checked.data_dir));
+    Ok(tidegate_server::internal::with_actions_of(setup, &checked))
 }
 
 fn check(report: &Report, args: &AnswersCompare) -> Result<(), Failure> {

@@ -564,6 +564,26 @@ give-any-directory = 请指定节点的数据目录
     .en = give a node's data directory
 record-modified = 记录 { $a } 被修改过，或由其他密钥写入
     .en = record { $a } was modified, or written with another key
+model-unusable = { $a } 中没有可用的向量模型
+    .en = { $a } has no usable embedding model
+model-only-bert = 仅支持 BERT 模型
+    .en = only BERT models are supported
+model-use-server = 其他模型请使用向量服务
+    .en = use an embeddings server for others
+model-not-safetensors = 这不是 safetensors 文件
+    .en = it is not a safetensors file
+model-lfs = 未安装 Git LFS 时，克隆得到的只是指针文件
+    .en = a clone without Git LFS has only a pointer
+model-cut-short = 文件不完整
+    .en = the file is cut short
+model-name-data-dir = 请指定节点的数据目录
+    .en = name the node's data directory
+model-not-downloaded = 无法下载 { $a }
+    .en = { $a } cannot be downloaded
+model-mirror = 请将 HF_ENDPOINT 设为镜像地址，或在别处下载模型后使用 --from
+    .en = set HF_ENDPOINT to a mirror, or download the model elsewhere and use --from
+model-unexpected = 文件与预期不符
+    .en = it is not the expected file
 not-faq = { $a } 不是 FAQ 文件
     .en = { $a } is not a FAQ file
 faq-formats = 请使用 .toml 或 .csv
@@ -824,8 +844,6 @@ mail-this-queue-would-refuse-e-mail-outside = 此队列会在非服务时间拒�
     .en = this queue would refuse e-mail outside its opening hours
 mail-e-mail-that-waits-longer-than-this = 等待超过此队列 gives_up_after 的邮件将无人回复
     .en = e-mail that waits longer than this queue's gives_up_after is never answered
-mail-hand-over-refused = 在此队列的非服务时间转人工的邮件会被拒收
-    .en = e-mail that is handed over outside this queue's opening hours is refused
 
 ## Voice
 

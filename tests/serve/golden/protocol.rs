@@ -271,6 +271,7 @@ fn agent_actions() -> Vec<SeatAct<'static>> {
     actions.extend(Role::ALL.map(|role| A::Invite { claim, seat, role }));
     actions.extend(HandOver::ALL.map(|why| A::HandOver { claim, queue, why }));
     actions.extend(HandOverReason::ALL.iter().map(|&why| A::HandOverAs { claim, queue, class: ClassName(30), why }));
+    actions.push(A::HandOverWithMessage { claim, queue, class: ClassName(30), why: HandOverReason::Tool, body: BODY });
     actions
 }
 

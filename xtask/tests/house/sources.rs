@@ -124,6 +124,7 @@ fn reaches(tree: &Tree) -> Vec<String> {
         "channels/src/",
         "channels/ai/src/",
         "channels/answers/src/",
+        "channels/encoder/src/",
         "channels/model-client/src/",
         "sim/src/",
     ];

@@ -4,7 +4,6 @@ use super::progress::{Call, Route};
 use super::status::TurnKind;
 use super::{Asked, Content, Deed, Message, Talk};
 use crate::choices::{Choices, Chosen, escape_markdown};
-use crate::mind::Speaker;
 use crate::services::{Note, ToolRequest};
 use serde_json::{Value, json};
 use std::sync::Arc;
@@ -43,8 +42,7 @@ impl Talk {
         let request = self.form_request.take().filter(|(_, _, at)| self.mine && now <= *at + REQUEST_LASTS);
         let Some((name, n, _)) = request else { return false };
         self.heard.retain(|message| message.n > n);
-        let last = self.lines.iter().rfind(|(_, line)| line.by == Speaker::Customer).map(|(_, line)| line.text.clone());
-        self.begun(&last.unwrap_or_default()).reopen();
+        self.begun().reopen();
         (self.form_due, self.progress.handled) = (Some(name), n);
         true
     }
@@ -54,7 +52,7 @@ impl Talk {
             tracing::warn!(form = name, "an AI agent cannot start a form that its tenant does not have");
             return self.hand_over(HandOver::Failure.into());
         };
-        self.begun(opening);
+        self.begun();
         self.forms_run.insert(name.to_owned());
         // The form has an introduction of its own.
         (self.keeps_progress, self.greeting, self.progress.ended) = (true, None, None);
@@ -154,16 +152,20 @@ impl Talk {
         self.deeds.push_back(Deed::Note(ending_note(&name, &outcome, self.progress.handled, self.answer)));
         let Outcome { ending, hands_over, queue, class, say, .. } = outcome;
         let text = format!("{}{}", self.label(), escape_markdown(&say));
+        // What to do in an urgent case must reach the customer even if no person can.
+        let may_advise = matches!(ending, Ending::Danger | Ending::SelfHarm) || ending == Ending::Completed && class.is_some();
         (self.progress.form, self.progress.ended, self.preface) = (None, Some(name), None);
         if hands_over {
             // This leaves no disposition: a form that is meant to end with a person must not lower the AI agent's trust.
-            self.begun("").give_up(Reason::Failure);
+            self.begun().give_up(Reason::Failure);
             let why = if ending == Ending::Person { HandOver::Asked.into() } else { why };
             self.progress.route = Some(Route { queue, class, ..Route::new(why.slug(), None) });
         }
         // Two programs must not answer each other.
         if self.mail_is_automatic == Some(true) {
             self.checkpoint(true);
+        } else if let Some(route) = self.progress.route.clone().filter(|_| !may_advise) {
+            return self.transfer(route, text);
         } else {
             self.say(text, None);
         }

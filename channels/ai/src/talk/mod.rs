@@ -5,6 +5,7 @@
 //! stands there is finished. Only one thing is on its way at a time. Forms and tools also log their `progress`.
 
 mod forms;
+mod language;
 mod progress;
 mod smalltalk;
 mod speech;
@@ -21,8 +22,9 @@ use crate::letter;
 use crate::machine::AiAgent;
 use crate::mind::{BEFORE_MAX, Line, Modes, Question, Speaker};
 use crate::services::{Note, Services};
-pub(crate) use progress::LastProgress;
-use progress::{Checkpoint, Progress, Route};
+use language::ReplyLanguage;
+use progress::{Checkpoint, Progress};
+pub(crate) use progress::{LastProgress, Route};
 use speech::without_label;
 use status::{Status, TurnKind};
 use std::collections::{BTreeSet, VecDeque};
@@ -176,7 +178,7 @@ pub(crate) struct Talk {
     /// The conversation has had a call.
     has_called: bool,
     is_on_call: bool,
-    is_line_chinese: bool,
+    pub language: ReplyLanguage,
     /// The caller has hung up and expects a call, which only a person makes.
     awaits_call: bool,
     /// The contact needs attention for something that its customer did not ask: a third party's letter, a bounce, a snooze's end.
@@ -187,6 +189,8 @@ pub(crate) struct Talk {
     status: Status,
     /// Whether every node can log turns.
     pub logs_turns: bool,
+    /// Whether every node can log a hand-over together with its message.
+    pub promises_with_transfer: bool,
     /// The newest message after which it has waited for more.
     paused_after: u32,
     /// The channel knows where to reach the customer, also after they have left.
@@ -255,13 +259,14 @@ impl Talk {
             tries_subject: false,
             has_called: false,
             is_on_call: false,
-            is_line_chinese: false,
+            language: ReplyLanguage::default(),
             awaits_call: false,
             awaits_person: false,
             visitor: Visitor::default(),
             answer: 0,
             status: Status::default(),
             logs_turns: false,
+            promises_with_transfer: false,
             paused_after: 0,
             has_address: false,
             is_undelivered: false,
@@ -345,6 +350,7 @@ impl Talk {
                 (self.awaits_person, self.is_undelivered, self.status) = (false, false, Status::NotAsked);
                 (self.answer, self.keeps_progress, self.has_tool_calls, self.form_request) = (0, false, false, None);
                 self.forms_run.clear();
+                self.language.forget();
                 self.lost();
                 self.heard.clear();
                 self.lines.clear();
@@ -395,8 +401,15 @@ impl Talk {
                     }
                 }
                 let chosen = self.choices.read(&TranscriptItem { body: text.as_bytes().into(), ..*item });
-                if !self.leaves_asides || matches!(chosen, Some(Chosen::Exactly(..))) || asked(&whole, Has::Machine).is_none() {
-                    self.heard.push_back(Message { n: item.n, text, content, chosen, is_unclear });
+                let message = Message { n: item.n, text, content, chosen, is_unclear };
+                if !message.is_label() && after_marker(&message.text).is_none() {
+                    self.language.hear(&message.text);
+                }
+                if !self.leaves_asides
+                    || matches!(message.chosen, Some(Chosen::Exactly(..)))
+                    || asked(&whole, Has::Machine).is_none()
+                {
+                    self.heard.push_back(message);
                 }
                 self.line(item.n, Speaker::Customer, whole);
             }
@@ -487,27 +500,26 @@ impl Talk {
     fn recall(&mut self) {
         if let Some(text) = self.heard.front().map(|message| self.quoted(message)) {
             self.pop();
-            self.begun(&text).recall(&text);
+            self.begun().recall(&text);
         }
     }
 
-    /// The talk, which begins with the customer's first words: they say in which language he is greeted.
-    fn begun(&mut self, text: &str) -> &mut Dialogue {
-        if self.dialogue.is_none() {
-            let language = if self.is_on_call && self.is_line_chinese { Language::Chinese } else { Signals::of(text).language };
-            let (dialogue, greeting) = Dialogue::begin(self.patience, language, false);
+    /// The dialogue, in the language that the customer has shown by now. The first call begins it.
+    fn begun(&mut self) -> &mut Dialogue {
+        let dialogue = self.dialogue.get_or_insert_with(|| {
+            let (dialogue, greeting) = Dialogue::begin(self.patience, Language::Unknown, false);
             if let Turn::Say { text, .. } = greeting {
                 self.greeting = Some(text);
             }
-            self.dialogue = Some(dialogue);
-        }
-        self.dialogue.get_or_insert_default()
+            dialogue
+        });
+        dialogue.set_chinese(self.language.is_chinese(self.is_on_call));
+        dialogue
     }
 
     /// An agent gave the customer back.
     fn given_back(&mut self) {
-        let Some(dialogue) = &mut self.dialogue else { return };
-        match dialogue.take_back() {
+        match self.begun().take_back() {
             Turn::Say { text, .. } => (self.greeting, self.is_back) = (Some(text), true),
             // Once too often: a person keeps him.
             _ => self.turn(Turn::HandOver {
@@ -533,13 +545,14 @@ impl Talk {
         if self.busy {
             return Some(Wants::Nothing);
         }
+        // First, because the account's language comes with it.
+        let Some(is_marked) = self.marked else { return Some(Wants::Mark) };
         if self.more || self.known > self.n {
             return Some(Wants::Page(self.n));
         }
         if !self.mine {
             return Some(Wants::Nothing);
         }
-        let Some(is_marked) = self.marked else { return Some(Wants::Mark) };
         if let Some(deed) = self.handing.clone().filter(|_| self.deeds.is_empty()) {
             self.deeds.push_back(deed);
         }
@@ -576,10 +589,10 @@ impl Talk {
         if self.leave_form(HandOverReason::Form) {
             return None;
         }
-        let language = self.heard.front().map_or(Language::Unknown, |message| Signals::of(&message.text).language);
+        let language = if self.is_chinese() { Language::Chinese } else { Language::English };
         let turn = if self.is_undelivered {
-            self.begun("").reopen();
-            self.begun("").give_up(Reason::Failure)
+            self.begun().reopen();
+            self.begun().give_up(Reason::Failure)
         } else {
             let (dialogue, turn) = Dialogue::begin(self.patience, language, true);
             self.dialogue = Some(dialogue);
@@ -616,7 +629,7 @@ impl Talk {
             if self.leave_form(Route::new(reason.name(), None).why()) {
                 return;
             }
-            let turn = self.begun(&text).give_up(reason);
+            let turn = self.begun().give_up(reason);
             self.turn(turn);
         }
     }
@@ -628,14 +641,12 @@ impl Talk {
             return;
         }
         (self.progress.call, self.preface) = (None, None);
-        let turn = self.begun("").give_up(Reason::Failure);
-        let mut route = Route::new(why.slug(), None);
-        if let Turn::HandOver { reason, skill, text, summary } = turn {
-            self.summarise(&summary.replacen(reason.name(), why.slug(), 1));
-            self.say(text, None);
-            route.skill = skill;
-        }
-        self.deeds.push_back(Deed::HandOver(route));
+        let turn = self.begun().give_up(Reason::Failure);
+        let Turn::HandOver { reason, skill, text, summary } = turn else {
+            return self.transfer(Route::new(why.slug(), None), String::new());
+        };
+        self.summarise(&summary.replacen(reason.name(), why.slug(), 1));
+        self.transfer(Route::new(why.slug(), skill), text);
     }
 
     /// The hand-over that is on its way.

@@ -8,9 +8,11 @@ use serde_json::{Value, json};
 use tidegate_answers::internal::Steering;
 use tidegate_answers::internal::form::{Ending, State};
 use tidegate_model::annotation::Annotation;
+use tidegate_model::input::SeatAct;
 use tidegate_model::limits::BODY_BYTES_MAX;
 use tidegate_model::output::{HandOver, HandOverReason, Item};
 use tidegate_model::port::TranscriptItem;
+use tidegate_model::{ClaimId, ClassName, QueueName};
 
 /// It is stored, so a new field needs a default.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -49,6 +51,9 @@ pub(crate) struct Route {
     pub skill: Option<String>,
     pub queue: Option<String>,
     pub class: Option<String>,
+    /// What the customer reads if the transfer succeeds.
+    #[serde(skip)]
+    pub promise: Option<String>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -86,6 +91,16 @@ impl LastProgress {
 impl Route {
     pub(super) fn new(reason: &str, skill: Option<String>) -> Self {
         Self { reason: reason.to_owned(), skill, ..Self::default() }
+    }
+
+    /// The command that takes the contact to `queue`.
+    pub(crate) fn act(&self, claim: ClaimId, queue: QueueName) -> SeatAct<'_> {
+        let class = self.class.as_deref().map_or(ClassName::NONE, ClassName::of);
+        let why = self.why();
+        match &self.promise {
+            Some(text) => SeatAct::HandOverWithMessage { claim, queue, class, why, body: text.as_bytes() },
+            None => SeatAct::HandOverAs { claim, queue, class, why },
+        }
     }
 
     /// Topics are counted together, and told apart by the skill.
@@ -128,7 +143,7 @@ impl Talk {
                     self.form_request = Some((name.to_owned(), item.n, item.at));
                 } else if let Some(language) = body["language"].as_str() {
                     // A caller is asked before any word of theirs has shown a language.
-                    self.is_line_chinese = language == "zh";
+                    self.language.is_line_chinese = language == "zh";
                 } else if let Ok(checkpoint) = serde_json::from_value::<Checkpoint>(body) {
                     (self.keeps_progress, self.staged) = (true, None);
                     if checkpoint.is_silent { self.restore(checkpoint, false) } else { self.staged = Some(checkpoint) }
@@ -151,7 +166,7 @@ impl Talk {
         while self.heard.front().is_some_and(|message| message.n <= progress.handled) {
             if self.is_guiding() { drop(self.pop()) } else { self.recall_answered(is_miss) }
         }
-        self.begun("").recall_topic(about);
+        self.begun().recall_topic(about);
         self.forms_run.extend(progress.form.iter().map(|state| state.form().to_owned()).chain(progress.ended.clone()));
         self.handing = progress.route.clone().map(Deed::HandOver).or(self.handing.take());
         (self.progress, self.form_due, self.greeting, self.is_back) = (progress, None, None, false);

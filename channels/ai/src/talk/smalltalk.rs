@@ -28,7 +28,7 @@ impl Talk {
         match &message.chosen {
             Some(Chosen::Exactly(choices, _)) if choices.context["is_solved"] == true => {
                 let label = self.pop();
-                let turn = self.begun(&label).listen(&label);
+                let turn = self.begun().listen(&label);
                 turn.into_iter().for_each(|turn| self.turn(turn));
                 return true;
             }
@@ -72,7 +72,7 @@ impl Talk {
         }
         let has_offered_more = self.has_offered_more();
         if formula == Formula::No && !has_offered_more && self.has_replied() {
-            self.begun(&message.text).recall(&message.text);
+            self.begun().recall(&message.text);
             self.unsure(&[]);
             return None;
         }
@@ -86,7 +86,7 @@ impl Talk {
         };
         self.recall();
         // This counts the turn, and hands over if the conversation has become long.
-        match self.begun("").reply("", None) {
+        match self.begun().reply("", None) {
             Turn::Say { .. } => self.tell(TurnKind::Courtesy, self.pick(words), None),
             turn => self.turn(turn),
         }

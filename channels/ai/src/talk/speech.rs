@@ -4,8 +4,7 @@ use super::progress::Route;
 use super::status::TurnKind;
 use super::{Deed, Talk, fitting};
 use crate::choices::Choices;
-use tidegate_answers::dialogue::{Dialogue, LABELS, Turn};
-use tidegate_answers::internal::Steering;
+use tidegate_answers::dialogue::{Dialogue, LABELS, Reason, Turn};
 use tidegate_answers::internal::form::State;
 use tidegate_answers::signals::Language;
 use tidegate_model::annotation::Annotation;
@@ -24,7 +23,7 @@ const MAIL_WORDS: [(&str, &str); 4] = [
 
 impl Talk {
     pub(super) fn is_chinese(&self) -> bool {
-        self.progress.form.as_ref().map_or_else(|| self.dialogue.as_ref().is_some_and(Steering::is_chinese), State::is_chinese)
+        self.progress.form.as_ref().map_or_else(|| self.language.is_chinese(self.is_on_call), State::is_chinese)
     }
 
     pub(super) fn pick(&self, english_and_chinese: [&'static str; 2]) -> &'static str {
@@ -57,12 +56,31 @@ impl Talk {
     }
 
     /// A caller cannot type, and an e-mail is no chat.
-    pub(super) fn say(&mut self, mut text: String, choices: Option<Choices>) {
+    fn worded_for_channel(&self, text: String) -> String {
         if self.is_on_call {
-            text = text.replace("type \"agent\"", "say \"agent\"").replace("输入“人工”", "说“人工”");
-        } else if self.mail_is_automatic.is_some() {
-            text = MAIL_WORDS.iter().fold(text, |text, (chat, mail)| text.replace(chat, mail));
+            text.replace("type \"agent\"", "say \"agent\"").replace("输入“人工”", "说“人工”")
+        } else if self.is_mail() {
+            MAIL_WORDS.iter().fold(text, |text, (chat, mail)| text.replace(chat, mail))
+        } else {
+            text
         }
+    }
+
+    /// Hands over. The text promises a person, so it goes with the transfer, and is not sent if the queue refuses the contact.
+    pub(super) fn transfer(&mut self, mut route: Route, text: String) {
+        match text {
+            text if text.is_empty() => {}
+            text if self.promises_with_transfer => {
+                self.checkpoint(false);
+                route.promise = Some(fitting(self.worded_for_channel(text), BODY_BYTES_MAX));
+            }
+            text => self.say(text, None),
+        }
+        self.deeds.push_back(Deed::HandOver(route));
+    }
+
+    pub(super) fn say(&mut self, text: String, choices: Option<Choices>) {
+        let mut text = self.worded_for_channel(text);
         self.is_back = false;
         self.checkpoint(false);
         if let Some(choices) = choices.filter(|choices| !choices.options.is_empty()) {
@@ -78,10 +96,15 @@ impl Talk {
             Turn::Say { text, .. } => self.tell(TurnKind::of_text(&text), without_label(&text), None),
             Turn::HandOver { reason, skill, text, summary } => {
                 self.summarise(&summary);
-                if !text.is_empty() {
-                    self.say(text, None);
-                }
-                self.deeds.push_back(Deed::HandOver(Route::new(reason.name(), skill)));
+                // The last answer of a long conversation stands before the promise, and is owed whatever the queue says.
+                let promise = match text.rsplit_once('\n').filter(|_| reason == Reason::Long && self.promises_with_transfer) {
+                    Some((answer, promise)) => {
+                        self.say(answer.to_owned(), None);
+                        promise.to_owned()
+                    }
+                    None => text,
+                };
+                self.transfer(Route::new(reason.name(), skill), promise);
             }
             Turn::End { text } => {
                 self.say(text, None);

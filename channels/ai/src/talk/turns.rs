@@ -77,7 +77,7 @@ impl Talk {
             self.interrupt_form(&text);
         } else if let Some(form) = self.forms().alarmed_by(&text).cloned().or_else(|| self.queue_form()) {
             self.start_form(form.name(), &text);
-        } else if let Some(turn) = self.begun(&text).listen(&text) {
+        } else if let Some(turn) = self.begun().listen(&text) {
             self.turn(turn);
         }
     }
@@ -128,7 +128,7 @@ impl Talk {
             Some(Chosen::Exactly(choices, at) | Chosen::Probably(choices, at))
                 if is_calm && self.services.is_some() && choices.context["entries"].is_array() =>
             {
-                self.begun(text).recall(&choices.options[*at]);
+                self.begun().recall(&choices.options[*at]);
                 if let Some(key) = choices.context["entries"][*at].as_str() {
                     return Some(Wants::Job(self.wait(), Job::Entry(key.to_owned())));
                 }
@@ -163,9 +163,9 @@ impl Talk {
     fn look_up(&mut self, message: &Message, needs_person: bool) -> Option<Wants> {
         let (text, is_letter) = (message.text.as_str(), self.mail_is_automatic.is_some());
         let quoted = if message.content == Content::Description { self.quoted(message) } else { text.to_owned() };
-        let turn = if self.tries_subject { None } else { self.begun(&quoted).listen(&quoted) };
+        let turn = if self.tries_subject { None } else { self.begun().listen(&quoted) };
         let turn = turn.filter(|turn| !needs_person || !matches!(turn, Turn::End { .. }));
-        if let Some(turn) = turn.or_else(|| needs_person.then(|| self.begun(text).give_up(Reason::Misses))) {
+        if let Some(turn) = turn.or_else(|| needs_person.then(|| self.begun().give_up(Reason::Misses))) {
             self.pop();
             self.turn(turn);
             return None;
@@ -221,7 +221,7 @@ impl Talk {
             Output::Answer(_, None) if self.is_mail() && letter::asks_for_action(&oldest) => self.give_up_on_oldest(Reason::Misses),
             Output::Answer(found, None) if self.is_repeated(&found) => {
                 let text = self.pop();
-                match self.begun(&text).miss(&text) {
+                match self.begun().miss(&text) {
                     Turn::Say { .. } => self.tell(TurnKind::Miss, &found.text, None),
                     turn => self.turn(turn),
                 }
@@ -245,9 +245,9 @@ impl Talk {
             Output::Action(entry) => {
                 let text = self.pop();
                 if let Some(entry) = entry {
-                    self.begun(&text).recall(&text);
+                    self.begun().recall(&text);
                     self.act(&text, entry.found, entry.action, &Map::new(), modes);
-                } else if let Some(turn) = self.begun(&text).listen(&text) {
+                } else if let Some(turn) = self.begun().listen(&text) {
                     self.turn(turn);
                 }
             }
@@ -268,7 +268,7 @@ impl Talk {
 
     fn give_up_on_oldest(&mut self, reason: Reason) {
         let text = self.pop();
-        let turn = self.begun(&text).give_up(reason);
+        let turn = self.begun().give_up(reason);
         self.turn(turn);
     }
 
@@ -289,7 +289,7 @@ impl Talk {
     fn act(&mut self, text: &str, found: Found, action: Option<Action>, arguments: &Map<String, Value>, modes: &Modes) {
         let mode = if action.is_some() && self.services.is_none() { Mode::Person } else { modes.of(&found) };
         let preface = Some(found.text.clone()).filter(|text| !text.is_empty());
-        let turn = self.begun(text).reply(text, Some(Found { mode, ..found }));
+        let turn = self.begun().reply(text, Some(Found { mode, ..found }));
         let Turn::Say { text: answer, .. } = turn else { return self.turn(turn) };
         let Some(action) = action else { return self.tell(TurnKind::Answer, without_label(&answer), None) };
         self.preface = preface;
@@ -303,7 +303,7 @@ impl Talk {
     pub(super) fn unsure(&mut self, entries: &[FaqAnswer]) {
         let is_label = self.heard.front().is_some_and(Message::is_label);
         let text = self.pop();
-        let turn = self.begun(&text).miss(if is_label { "" } else { &text });
+        let turn = self.begun().miss(if is_label { "" } else { &text });
         let asks_again = matches!(&turn, Turn::Say { text, .. } if text.ends_with(self.pick(NOT_SURE)));
         if entries.is_empty() || !asks_again || self.services.is_none() {
             return self.turn(turn);

@@ -1,6 +1,6 @@
 //! The language of a message, by its letters and, among languages with the same letters, by their commonest words.
 //!
-//! It refuses to guess: a message of numbers, or in a language that it does not know, is [`Language::Unknown`].
+//! It refuses to guess: a message of numbers and codes, or in a language that it does not know, is [`Language::Unknown`].
 
 use crate::text::is_han;
 
@@ -27,6 +27,7 @@ const OTHERS: &str = " der die das und ich ist nicht ein eine wie wo mein bitte 
 impl Language {
     /// The language of plain text.
     pub fn of(plain: &str) -> Self {
+        let plain = without_codes(plain);
         let (mut han, mut latin, mut other) = (0_u32, 0_u32, 0_u32);
         for letter in plain.chars().filter(|letter| letter.is_alphabetic()) {
             match letter {
@@ -45,9 +46,40 @@ impl Language {
         let words = || plain.split(|letter: char| !letter.is_alphabetic() && letter != '\'').filter(|word| !word.is_empty());
         let in_list = |list: &str| words().filter(|word| list.contains(&format!(" {word} "))).count();
         match (in_list(ENGLISH), in_list(OTHERS)) {
+            // One letter is a size or a choice.
+            _ if latin < 2 => Self::Unknown,
             (0, 0) => Self::Unknown,
             (english, others) if english >= others => Self::English,
             _ => Self::Other,
+        }
+    }
+}
+
+/// A text without order numbers, keys, links and addresses, whose letters belong to no language.
+fn without_codes(plain: &str) -> String {
+    let is_in_code = |sign: char| sign.is_ascii_alphanumeric() || "-_@/#".contains(sign);
+    let is_code = |run: &str| run.contains(|sign: char| sign.is_ascii_digit() || "_@/".contains(sign));
+    let runs = plain.split_inclusive(|sign| !is_in_code(sign));
+    runs.map(|run| if is_code(run) { run.trim_start_matches(is_in_code) } else { run }).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Language::{Chinese, English, Unknown};
+    use crate::signals::Signals;
+
+    #[test]
+    fn codes_have_no_language() {
+        for (text, language) in [
+            ("A1001", Unknown),
+            ("a-1001", Unknown),
+            ("A", Unknown),
+            ("TALK_TO_US", Unknown),
+            ("https://shop.example/my/order", Unknown),
+            ("单号SF1001ABCDEFG", Chinese),
+            ("It is A1001", English),
+        ] {
+            assert_eq!(Signals::of(text).language, language, "{text}");
         }
     }
 }

@@ -355,7 +355,10 @@ fn encode(tenant: TenantId, input: &Input<'_>) -> Result<Vec<u8>, PortError> {
                 | InboundAct::Address { address: body },
             ..
         })
-        | Input::Seat(SeatInput { act: SeatAct::Send { body, .. } | SeatAct::Order { note: body, .. }, .. }) => body.len(),
+        | Input::Seat(SeatInput {
+            act: SeatAct::Send { body, .. } | SeatAct::HandOverWithMessage { body, .. } | SeatAct::Order { note: body, .. },
+            ..
+        }) => body.len(),
         Input::Inbound(Inbound { act: InboundAct::Call(call), .. }) => call.text.len(),
         Input::Inbound(Inbound { act: InboundAct::File { file, .. } | InboundAct::Recording { file, .. }, .. })
         | Input::Seat(SeatInput { act: SeatAct::SendFile { file, .. }, .. }) => match file.check() {

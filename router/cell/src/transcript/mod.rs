@@ -421,7 +421,11 @@ pub fn body_of<'a>(entry: &'a [u8], item: &Item) -> &'a [u8] {
                 ..
             })
             | Input::Seat(SeatInput {
-                act: SeatAct::Send { body, .. } | SeatAct::Whisper { body, .. } | SeatAct::Order { note: body, .. },
+                act:
+                    SeatAct::Send { body, .. }
+                    | SeatAct::Whisper { body, .. }
+                    | SeatAct::HandOverWithMessage { body, .. }
+                    | SeatAct::Order { note: body, .. },
                 ..
             }),
         ) => body,

@@ -176,7 +176,10 @@ impl Order {
             Input::Seat(seat) => {
                 self.handed_on = match seat.act {
                     SeatAct::Transfer { to: TransferTo::Seat(to), .. } => Some((seat.seat, Some(to))),
-                    SeatAct::Transfer { .. } | SeatAct::HandOver { .. } | SeatAct::HandOverAs { .. } => Some((seat.seat, None)),
+                    SeatAct::Transfer { .. }
+                    | SeatAct::HandOver { .. }
+                    | SeatAct::HandOverAs { .. }
+                    | SeatAct::HandOverWithMessage { .. } => Some((seat.seat, None)),
                     _ => None,
                 };
             }

@@ -201,6 +201,13 @@ pub(super) fn command_content(act: &SeatAct<'_>) -> u32 {
             chain.word(queue.0);
             chain.word(class.0);
         }
+        SeatAct::HandOverWithMessage { claim, queue, class, why, body } => {
+            chain.word(34 | u64::from(why.code()) << 8);
+            chain.word(claim.0);
+            chain.word(queue.0);
+            chain.word(class.0);
+            chain.bytes(body);
+        }
         SeatAct::SendMail { claim, mail } => {
             chain.word(24);
             chain.word(claim.0);

@@ -58,6 +58,7 @@ mod state;
 mod task;
 mod ticket_reply;
 mod timing;
+mod transfer;
 mod video;
 mod views;
 

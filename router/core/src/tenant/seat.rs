@@ -50,7 +50,7 @@ enum Act {
     Send { engagement: u32, content: Content },
     End { engagement: u32 },
     WrapUp { engagement: u32, code: ReasonName, progress: Progress },
-    Transfer { engagement: u32, asked: Asked, why: Option<HandOverReason> },
+    Transfer { engagement: u32, asked: Asked, why: Option<HandOverReason>, has_message: bool },
     TurnAway { engagement: u32, reason: ReasonName, why: Option<HandOverReason> },
     TimeOut { engagement: u32 },
     LeavesAt(Timestamp),
@@ -199,6 +199,13 @@ impl Tenant {
             SeatAct::HandOverAs { claim, queue, class, why } if self.version >= since::AI_STEPS => {
                 self.plan_handing_on(seat, self.own(slot, claim)?, TransferTo::Queue(queue), class, Some(why))?
             }
+            SeatAct::HandOverWithMessage { claim, queue, class, why, body } if self.version >= since::HAND_OVER_PROMISES => {
+                let mut act = self.plan_seat_act(slot, &SeatAct::HandOverAs { claim, queue, class, why })?;
+                if let Act::Transfer { has_message, .. } = &mut act {
+                    *has_message = self.plan_seat_act(slot, &SeatAct::Send { claim, body }).is_ok();
+                }
+                act
+            }
             SeatAct::TimeOut { claim } => Act::TimeOut { engagement: self.own(slot, claim)? },
             SeatAct::LeavesAt { at } => Act::LeavesAt(at),
             SeatAct::Pick { conversation } => Act::Chosen(Face::Picked, self.plan_choice(slot, conversation, Face::Picked)?),
@@ -260,57 +267,10 @@ impl Tenant {
         class: ClassName,
         why: Option<HandOverReason>,
     ) -> Result<Act, Refusal> {
-        match self.plan_transfer(engagement, to, class) {
+        match self.plan_transfer(engagement, to, class, why.is_some()) {
             Err(Refusal::Rule(reason)) if seat.is_ai() => Ok(Act::TurnAway { engagement, reason, why }),
-            planned => planned.map(|asked| Act::Transfer { engagement, asked, why }),
+            planned => planned.map(|asked| Act::Transfer { engagement, asked, why, has_message: false }),
         }
-    }
-
-    /// Whether the claim is on a task, a ticket or an e-mail, so that no customer waits on the line for it.
-    fn is_deferred_work(&self, engagement: u32) -> bool {
-        let slot = self.engagements.get(engagement).map_or(NOWHERE, |e| e.conversation);
-        let Some(c) = self.conversations.get(slot) else { return false };
-        !self.is_call(slot) && (c.dialogue.is_task || self.is_order(slot) || self.mailboxes.retry_for(c.account).is_some())
-    }
-
-    fn plan_transfer(&self, engagement: u32, to: TransferTo, class: ClassName) -> Result<Asked, Refusal> {
-        let plan = self.plan.as_ref().ok_or(Refusal::NoPolicy)?;
-        let conversation = self.engagements.get(engagement).and_then(|e| self.conversations.get(e.conversation));
-        let c = conversation.ok_or(Refusal::ClaimGone)?;
-        if self.engagements.get(engagement).is_some_and(|e| self.is_preview(e.conversation)) {
-            return Err(Refusal::Unfit);
-        }
-        let (queue, preferred) = match to {
-            TransferTo::Queue(name) => {
-                let named = plan.queue(name).ok_or(Refusal::UnknownQueue)?;
-                let length = |queue: u16| self.inbound_lengths().get(usize::from(queue)).copied().unwrap_or(0);
-                let entered = if self.version < since::TRANSFER_RULES { Ok(named) } else { plan.door(named, self.at, length) };
-                match entered {
-                    Ok(queue) => (queue, SeatId::NONE),
-                    Err(_) if self.version >= since::DEFERRED_TRANSFERS && self.is_deferred_work(engagement) => {
-                        (named, SeatId::NONE)
-                    }
-                    Err(reason) => return Err(Refusal::Rule(reason)),
-                }
-            }
-            TransferTo::Seat(seat) => {
-                let target = self.seat_slot(seat).and_then(|s| self.seats.get(s)).ok_or(Refusal::UnknownSeat)?;
-                let can_wait = || self.engagements.get(engagement).is_some_and(|e| self.can_wait_for(e.conversation, seat));
-                if !target.signed_in() && !can_wait() {
-                    return Err(Refusal::NotSignedIn);
-                }
-                // Naming a colleague overrides skills, but not who may serve the customer's class or how much an agent can carry.
-                let needs_a_person = target.is_ai() && plan.classes[usize::from(c.class)].people_only;
-                if self.keeps_live() && (target.units < c.weight || needs_a_person) {
-                    return Err(Refusal::Unfit);
-                }
-                (c.queue, seat)
-            }
-        };
-        let extra = self.lane_sets.get(c.lane_set as usize).map_or_else(Default::default, |set| set.extra);
-        // A class may leave the policy while a form still names it. The customer must reach a person all the same.
-        let class = plan.class(class).unwrap_or(c.class);
-        self.check_room(Asked { queue, class, weight: c.weight, extra, preferred, refused: None })
     }
 
     pub(super) fn commit_seat(&mut self, change: Change) -> Outcome {
@@ -351,7 +311,12 @@ impl Tenant {
                 self.report_engagement(engagement, progress);
                 self.release_with(engagement, code);
             }
-            Act::Transfer { engagement, asked, why } => contact = self.transfer(engagement, &asked, why),
+            Act::Transfer { engagement, asked, why, has_message } => {
+                if has_message {
+                    (_, n) = self.send(engagement, Content::Text);
+                }
+                contact = self.transfer(engagement, &asked, why);
+            }
             Act::TurnAway { engagement, reason, why } => {
                 if let Some((why, conversation)) = why.zip(self.engagements.get(engagement).map(|e| e.conversation)) {
                     self.item(conversation, Item::handed_over(why));

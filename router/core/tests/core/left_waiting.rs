@@ -219,6 +219,41 @@ fn a_customer_whom_an_ai_agent_hands_to_a_closed_queue_is_told_that_it_is_closed
 }
 
 #[test]
+fn a_hand_over_waits_in_a_closed_asynchronous_queue() {
+    for (version, settings, waits) in [(10, "async = true", false), (11, "async = true", true), (11, "", false)] {
+        let mut floor = floor(version, &with_evening(settings), &[(&["reception", "ai"], 1)]);
+        floor.begin(1);
+        let claim = floor.accept(1);
+        floor.seat(1, SeatAct::HandOver { claim, queue: QueueName::of("evening"), why: HandOver::Asked });
+        assert_eq!(floor.exits().is_empty(), waits, "{version}: {settings}");
+        floor.agent(2, &[("evening", 5)], 1);
+        floor.seat(2, SeatAct::SignIn);
+        floor.seat(2, SeatAct::Ready);
+        assert_eq!(offers(&floor, 2).len(), usize::from(waits), "{version}: {settings}");
+    }
+}
+
+#[test]
+fn the_message_of_a_hand_over_is_sent_only_with_its_transfer() {
+    let queue = QueueName::of("evening");
+    let why = HandOver::Asked;
+    let handed_over = Item::HandedOver { why };
+    let transferred = [Item::FromSeat { seat: SeatId(1) }, handed_over, Item::Transferred, Item::Queued { queue }];
+    let refused = [handed_over, Item::Ended { exit: Exit::Refused(ReasonName::of("closed")) }];
+    for (version, settings, expected) in
+        [(11, "closed = 'wait'", &transferred[..]), (11, "", &refused), (10, "closed = 'wait'", &[])]
+    {
+        let mut floor = floor(version, &with_evening(settings), &[(&["reception", "ai"], 1)]);
+        floor.begin(1);
+        let claim = floor.accept(1);
+        let class = tidegate_model::ClassName::NONE;
+        floor.seat(1, SeatAct::HandOverWithMessage { claim, queue, class, why: why.into(), body: b"A person will reply" });
+        let item = |output: &Output| if let Output::Transcript { item, .. } = output { Some(*item) } else { None };
+        assert_eq!(floor.outputs.iter().filter_map(item).collect::<Vec<_>>(), expected, "{version}: {settings}");
+    }
+}
+
+#[test]
 fn a_person_on_an_ai_agents_former_seat_is_offered_what_it_handed_over() {
     for is_removed in [false, true] {
         let mut floor = floor(10, &clinic(""), &[(&["reception", "ai"], 1)]);

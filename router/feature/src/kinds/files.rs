@@ -40,6 +40,8 @@ pub enum Owner {
     Channels,
     /// Agents' verdicts on AI drafts.
     Drafts,
+    /// The built-in embedding model, which the operator installs.
+    Models,
     /// What the node has applied of its configuration.
     Configuration,
     /// The data directory itself: its lock, its inventory and the marks of a restore.
@@ -101,6 +103,7 @@ pub const FILES: &[File] = &[
     file("accounts/", Owner::Channels, Loss::Logged("the channel account has lost its position at the provider")),
     file("sip-phones.json", Owner::Channels, Loss::Ignored),
     file("drafts/", Owner::Drafts, Loss::Logged("agents' verdicts on drafts are lost")),
+    file("models", Owner::Models, Loss::Ignored),
     file("configuration.json", Owner::Configuration, Loss::Logged("edits to the configuration file count as conflicts")),
     file(
         "file-accounts.json",

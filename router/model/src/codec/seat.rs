@@ -38,6 +38,7 @@ pub(super) fn encode(w: &mut Writer<'_>, tenant: TenantId, s: &SeatInput<'_>) {
         SeatAct::TimeOut { claim } => (kind::TIME_OUT, claim.0),
         SeatAct::HandOver { claim, .. } => (kind::HAND_OVER, claim.0),
         SeatAct::HandOverAs { claim, .. } => (kind::HAND_OVER_AS, claim.0),
+        SeatAct::HandOverWithMessage { claim, .. } => (kind::HAND_OVER_WITH_MESSAGE, claim.0),
         SeatAct::SendMail { claim, .. } => (kind::SEND_MAIL, claim.0),
         SeatAct::ForwardMail { claim, .. } => (kind::FORWARD_MAIL, claim.0),
         SeatAct::Snooze { claim, .. } => (kind::SNOOZE, claim.0),
@@ -71,10 +72,13 @@ pub(super) fn encode(w: &mut Writer<'_>, tenant: TenantId, s: &SeatInput<'_>) {
             w.u64(queue.0);
             w.out.push(*why as u8);
         }
-        SeatAct::HandOverAs { queue, class, why, .. } => {
+        SeatAct::HandOverAs { queue, class, why, .. } | SeatAct::HandOverWithMessage { queue, class, why, .. } => {
             w.u64(queue.0);
             w.u64(class.0);
             w.out.push(why.code());
+            if let SeatAct::HandOverWithMessage { body, .. } = s.act {
+                w.out.extend_from_slice(body);
+            }
         }
         SeatAct::Order { kind, urgent, note, .. } => {
             w.u64(kind.0);
@@ -144,11 +148,15 @@ pub(super) fn decode<'a>(r: &mut Reader<'a>, kind: u8, key: u128, id: u128, argu
             let why = HandOver::ALL.get(usize::from(r.u8()?)).copied().ok_or(CodecError::Field { offset })?;
             SeatAct::HandOver { claim, queue, why }
         }
-        kind::HAND_OVER_AS => {
+        kind::HAND_OVER_AS | kind::HAND_OVER_WITH_MESSAGE => {
             let (queue, class) = (QueueName(r.u64()?), ClassName(r.u64()?));
             let offset = r.at;
             let why = HandOverReason::ALL.get(usize::from(r.u8()?)).copied().ok_or(CodecError::Field { offset })?;
-            SeatAct::HandOverAs { claim, queue, class, why }
+            if kind == kind::HAND_OVER_AS {
+                SeatAct::HandOverAs { claim, queue, class, why }
+            } else {
+                SeatAct::HandOverWithMessage { claim, queue, class, why, body: r.rest() }
+            }
         }
         other => return Err(CodecError::Kind(other)),
     };

@@ -121,3 +121,6 @@ pub const RECORD_STORE: u32 = 11;
 pub const CUSTOMER_EVENTS: u32 = 11;
 /// An AI agent logs each turn, and only one that answers counts as a reply.
 pub const AI_TURNS: u32 = 11;
+/// A hand-over may carry a message that is sent only if it succeeds. A written contact that is handed over to a closed asynchronous
+/// queue waits there.
+pub const HAND_OVER_PROMISES: u32 = 11;

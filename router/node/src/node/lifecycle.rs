@@ -78,6 +78,7 @@ impl NodeHandle {
                 | SeatAct::WrapUp { .. }
                 | SeatAct::HandOver { .. }
                 | SeatAct::HandOverAs { .. }
+                | SeatAct::HandOverWithMessage { .. }
                 | SeatAct::CallbackMissed { .. }
                 | SeatAct::CallbackDeclined { .. }
         );

@@ -366,7 +366,9 @@ fn check_seat(input: &SeatInput<'_>) -> Result<(), PortError> {
         | SeatAct::Close { claim, .. }
         | SeatAct::HandOver { claim, .. }
         | SeatAct::HandOverAs { claim, .. } => named("claim", claim.is_none()),
-        SeatAct::Send { claim, body } => named("claim", claim.is_none()).and_then(|()| check_body(body)),
+        SeatAct::Send { claim, body } | SeatAct::HandOverWithMessage { claim, body, .. } => {
+            named("claim", claim.is_none()).and_then(|()| check_body(body))
+        }
         SeatAct::SendMail { claim, mail } | SeatAct::ForwardMail { claim, mail } => {
             named("claim", claim.is_none()).and_then(|()| check_body(mail.text))
         }

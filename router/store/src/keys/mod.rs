@@ -510,7 +510,9 @@ impl Keys {
             }
             Input::Seat(SeatInput { command, act, .. }) => {
                 let (claim, words) = match act {
-                    SeatAct::Send { claim, body } | SeatAct::Whisper { claim, body } => (claim, Words::Text(body)),
+                    SeatAct::Send { claim, body }
+                    | SeatAct::Whisper { claim, body }
+                    | SeatAct::HandOverWithMessage { claim, body, .. } => (claim, Words::Text(body)),
                     // The note of an order is about the customer: it goes with his words.
                     SeatAct::Order { claim, note, .. } if !note.is_empty() => (claim, Words::Text(note)),
                     SeatAct::SendFile { claim, file } => (claim, Words::Name(file.name)),

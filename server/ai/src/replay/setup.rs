@@ -2,6 +2,7 @@
 
 use super::Case;
 use super::actions::Actions;
+use crate::built_in::BuiltInModel;
 use crate::model::Endpoint;
 use crate::{AiConfig, minds};
 use std::collections::BTreeSet;
@@ -33,6 +34,7 @@ const PAUSE_MIN: Duration = Duration::from_secs(1);
 pub struct Setup {
     config: Option<AiConfig>,
     added: Vec<FaqEntry>,
+    built_in: BuiltInModel,
     answerer: Answerer,
     modes: Modes,
     /// None for a FAQ alone, whose forms and tools are assumed to exist.
@@ -52,9 +54,16 @@ impl Setup {
     }
 
     /// An AI agent, with its tenant's added entries and documents.
-    pub fn of_agent(config: AiConfig, added: Vec<FaqEntry>, library: Library) -> Self {
+    pub fn of_agent(config: AiConfig, added: Vec<FaqEntry>, library: Library, built_in: BuiltInModel) -> Self {
         let modes = Modes { learnt: Learnt::new(config.trusted.clone()), ..config.agent.modes.clone() };
-        Self { config: Some(config), added, answerer: Answerer { library, ..Answerer::default() }, modes, ..Self::default() }
+        Self {
+            config: Some(config),
+            added,
+            built_in,
+            answerer: Answerer { library, ..Answerer::default() },
+            modes,
+            ..Self::default()
+        }
     }
 
     /// That of its AI agent.
@@ -80,8 +89,9 @@ impl Setup {
 
     pub(super) async fn prepare(&mut self) -> Result<(), String> {
         let Some(config) = &self.config else { return Ok(()) };
-        let answerer = minds::answerer(config, &self.added, &self.answerer.library).await.ok_or("the FAQs could not be learnt")?;
-        if (config.model.is_some(), config.embeddings.is_some()) != (answerer.writer.is_some(), answerer.embedder.is_some()) {
+        let answerer = minds::answerer(config, &self.added, &self.answerer.library, &self.built_in).await;
+        let answerer = answerer.ok_or("the FAQs could not be learnt")?;
+        if config.model.is_some() && answerer.writer.is_none() || config.embeddings.is_some() && answerer.embedder.is_none() {
             return Err("a model cannot be used; check its address and key".to_owned());
         }
         answerer.prepare().await.map_err(|error| self.without_keys(format!("the embedding model failed: {error}")))?;
