@@ -13,6 +13,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use tidegate_model::annotation::{self, Annotation, Profile};
 use tidegate_model::call::CallEvent;
+use tidegate_model::internal::Fact;
 use tidegate_model::name::ReasonName;
 use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
@@ -83,6 +84,9 @@ struct Frame<'a> {
     summary: Option<Summary>,
     #[serde(skip_serializing_if = "Option::is_none")]
     options: Option<Vec<String>>,
+    /// What the customer's next message is.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    fact: Option<Fact>,
     #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<Cow<'a, str>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -141,6 +145,7 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         tags: None,
         summary: None,
         options: None,
+        fact: None,
         text: None,
         file: None,
         erased: item.is_erased(),
@@ -247,6 +252,9 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
             _ => {}
         },
         Item::Annotated { kind: Annotation::Choices } => (frame.kind, frame.options) = ("choices", member(item, "options")),
+        Item::Annotated { kind: Annotation::Fact } if conversation.is_some() => {
+            frame.fact = serde_json::from_slice(&item.body).ok()
+        }
         Item::Annotated { kind: Annotation::Video | Annotation::VideoStarted } => {
             (frame.kind, frame.video) = ("video", serde_json::from_slice(&item.body).ok());
             frame.summary = conversation.and_then(|_| member(item, "summary"));

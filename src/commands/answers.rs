@@ -105,6 +105,8 @@ fn install(dir: &Path, from: Option<&Path>, lang: Lang) -> Result<(), Failure> {
 
 /// Pairs of entries that are told to resemble each other.
 const CONFUSED: usize = 5;
+/// An entry that words rank lower is shown without confidence.
+const RANKED_BY_WORDS: usize = 100;
 
 /// What an AI agent would find. Unlike one, it fails where the embedding model does, so that a wrong address is noticed.
 async fn find(answers: Answers, question: &str, flags: &Embeddings) -> Result<Answer, Failure> {
@@ -150,7 +152,7 @@ fn ask(file: &File, question: &str, embeddings: &Embeddings, lang: Lang) -> Resu
         None => (None, None),
     };
     if file.json {
-        let by_words = answers.suggest(question, answers.faq().entries().len());
+        let by_words = answers.suggest(question, RANKED_BY_WORDS);
         let confidence = |id: &String| by_words.iter().find(|near| near.entry.id == *id).map_or(0.0, |near| near.confidence);
         let ids: Vec<&String> = match answer.similarity {
             Some(_) => answer.nearest.iter().collect(),

@@ -209,7 +209,15 @@ fn tell_intents(machines: &Machines, names: &BTreeMap<ReasonName, String>, lang:
             Lang::Zh => format!("  {name}：机器人独立解决 {contained}，已知有效 {helped}\n"),
         }
     };
-    intents.into_iter().map(line).collect()
+    let lines: String = intents.into_iter().map(line).collect();
+    if machines.intents.get(&ReasonName::NONE).is_none_or(|work| work.containment.contained == 0) {
+        return lines;
+    }
+    lines
+        + lang.say(
+            "  An AI agent records the intent during wrap-up, so give its queue a `wrap_up`.\n",
+            "  AI 坐席在话后处理时记录意图，请为其队列设置 `wrap_up`。\n",
+        )
 }
 
 /// A share in words: per cent, and of how many; a dash of nobody.

@@ -15,9 +15,10 @@ use parking_lot::Mutex;
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use tidegate_model::internal::Fact;
 use tidegate_model::output::Item;
 use tidegate_model::port::{Delivery, Ingress, PortError, Promise, PushAnswer, Replies, TranscriptItem, Undelivered};
-use tidegate_model::{ConversationId, Millis, Timestamp};
+use tidegate_model::{ConversationId, EventId, Millis, Timestamp};
 
 /// Customers remembered at most.
 pub const PEERS_MAX: usize = 65_536;
@@ -26,6 +27,8 @@ const PAGE: u32 = 64;
 const LOOK_BACK: u32 = 4_096;
 /// A verified id is logged again after this long, because retention removes the earlier item.
 const VERIFIED_FOR_S: u64 = 12 * 3_600;
+/// A refused callback leaves its fact behind.
+const FACTS_MAX: usize = 16;
 
 /// So many answers within so long of something that the customer did.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -81,6 +84,8 @@ struct Peer {
     survey: Survey,
     /// The body of their `Verified` annotation, and the second from which it is to be logged.
     verified: Option<(Arc<str>, u64)>,
+    /// Of their events that are on their way to the log.
+    facts: VecDeque<(EventId, Fact)>,
 }
 
 impl Peer {
@@ -134,6 +139,7 @@ impl Peers {
             came: Grant::default(),
             survey: Survey::default(),
             verified: None,
+            facts: VecDeque::new(),
         });
         if *peer.address != *address {
             (peer.address, peer.is_logged, peer.is_known) = (Arc::from(address), false, false);
@@ -184,6 +190,19 @@ impl Peers {
                 *due_s = now_s.saturating_add(VERIFIED_FOR_S);
             }
         });
+    }
+
+    /// Says what an event of a customer who was just heard is. [`super::Event`] is released, and cannot carry that.
+    pub(crate) fn describe(&self, conversation: ConversationId, event: EventId, fact: Fact) {
+        self.change(conversation, |peer| {
+            peer.facts.truncate(FACTS_MAX - 1);
+            peer.facts.push_front((event, fact));
+        });
+    }
+
+    pub(super) fn take_fact(&self, conversation: ConversationId, event: EventId) -> Option<Fact> {
+        let take = |peer: &mut Peer| peer.facts.remove(peer.facts.iter().position(|(known, _)| *known == event)?);
+        self.change(conversation, take)?.map(|(_, fact)| fact)
     }
 
     /// The address of a conversation that the log may not have yet.
@@ -278,6 +297,7 @@ impl Peers {
             came: Grant::default(),
             survey: Survey::default(),
             verified: None,
+            facts: VecDeque::new(),
         };
         table.insert(delivery.conversation, peer);
         Ok(address)

@@ -51,6 +51,7 @@ const ADDRESS_STEP: u32 = u32::MAX;
 const FILE_STEP: u32 = u32::MAX - 1;
 const IDENTITY_STEP: u32 = u32::MAX - 2;
 const VERIFIED_STEP: u32 = u32::MAX - 3;
+const FACT_STEP: u32 = u32::MAX - 4;
 /// What a customer says waits no longer than this for the provider's word of who he is: known in time, he meets the agent whom he has
 /// on another channel.
 const IDENTITY_TIME: Duration = Duration::from_millis(500);
@@ -370,7 +371,10 @@ async fn take(shared: &Arc<Shared>, provider: &Arc<dyn Provider>, event: Event, 
             let own = text.split_once(super::label::QUOTE).map_or(text.as_str(), |(own, _)| own);
             match provider.peers().survey(event.conversation, |survey| survey.read(event.event, own, now_s)).flatten() {
                 Some((contact, words)) => commit_answers(&shared.ports, account, &event, contact, words, until).await,
-                None => commit(&shared.ports, account, &event, text, late_s, until).await,
+                None => {
+                    log_fact(&shared.ports, &**provider, &event, text, until).await
+                        && commit(&shared.ports, account, &event, text, late_s, until).await
+                }
             }
         }
         Said::Leave => submit(&shared.ports, account, &event, event.event, InboundAct::Leave, until).await,
@@ -413,6 +417,19 @@ async fn log_verified(ports: &Ports, provider: &dyn Provider, event: &Event, unt
         peers.verified_logged(event.conversation, &body, now_s);
     }
     is_logged
+}
+
+/// Logs what a text stands for, if the provider has said so and every node can read it. False if the log did not take it.
+async fn log_fact(ports: &Ports, provider: &dyn Provider, event: &Event, text: &str, until: Instant) -> bool {
+    let Some(fact) = provider.peers().take_fact(event.conversation, event.event) else { return true };
+    let account = provider.account();
+    let version = timeout(IDENTITY_TIME, ports.ingress.logic_version(account.tenant)).await;
+    if !matches!(version, Ok(Ok(version)) if version >= Annotation::Fact.since()) {
+        return true;
+    }
+    let body = crate::item::to_json(&fact.about(text));
+    let act = InboundAct::Annotate { kind: Annotation::Fact, body: body.as_bytes() };
+    submit(ports, account, event, following(event.event, FACT_STEP), act, until).await
 }
 
 /// Asks the provider who a customer is whom this node has not heard before, and logs the proof; goes on beside when that takes long.

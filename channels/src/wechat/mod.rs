@@ -11,6 +11,7 @@ pub mod api;
 pub mod crypto;
 pub mod door;
 pub mod errors;
+mod facts;
 pub mod fields;
 pub mod kefu;
 pub mod official;

@@ -239,7 +239,11 @@ impl Provider for Official {
             *text = label::label(kind) + rest;
         }
         let file_name = fields.filled("Title").filter(|_| fields.filled("MsgType") == Some("file"));
-        Received::Taken { events: self.inner.events(push, file_name), kept: None, answer: done }
+        let events = self.inner.events(push, file_name);
+        if let Some((fact, text)) = super::facts::of_push(&fields).zip(events.last()) {
+            self.inner.peers.describe(text.conversation, text.event, fact);
+        }
+        Received::Taken { events, kept: None, answer: done }
     }
 
     fn union_id(&self, address: Arc<str>) -> BoxFuture<Result<Option<String>, NoUnionId>> {

@@ -79,7 +79,7 @@ pub(crate) fn text_of(item: &TranscriptItem) -> Option<String> {
         _ if item.body.is_empty() || item.is_erased() => None,
         Item::Address | Item::Mail { .. } | Item::Recording { .. } => None,
         Item::Annotated { kind: Annotation::Choices | Annotation::Verified | Annotation::VideoSignal } => None,
-        Item::Annotated { kind: Annotation::AiAnswered | Annotation::AiUnanswered } => None,
+        Item::Annotated { kind: Annotation::AiAnswered | Annotation::AiUnanswered | Annotation::Fact } => None,
         crate::calls::RECORD => crate::calls::searchable(&item.body),
         Item::Annotated { kind } if kind.has_summary() => {
             let body: Json = serde_json::from_slice(&item.body).ok()?;

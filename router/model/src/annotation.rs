@@ -49,6 +49,8 @@ pub enum Annotation {
     AiAnswered,
     /// The same, where it has none. Nothing that was said so far counts as a reply, so a contact that ends now is missed.
     AiUnanswered,
+    /// The channel wrote the text of the customer's next message. A JSON object with its `kind` and the provider's `fields`.
+    Fact,
 }
 
 impl Annotation {
@@ -70,6 +72,7 @@ impl Annotation {
         Self::Campaign,
         Self::AiAnswered,
         Self::AiUnanswered,
+        Self::Fact,
     ];
 
     /// The first version of the deciding code that takes this kind. Older nodes cannot read it, so check before logging one.
@@ -81,6 +84,7 @@ impl Annotation {
             Self::CallRecord | Self::Video | Self::VideoStarted | Self::VideoSignal => crate::internal::since::CALL_DETAILS,
             Self::Campaign => crate::internal::since::CAMPAIGNS,
             Self::AiAnswered | Self::AiUnanswered => crate::internal::since::AI_TURNS,
+            Self::Fact => crate::internal::since::FACTS,
         }
     }
 

@@ -142,7 +142,7 @@ pub fn by_symbol(agents: &[AiConfig]) -> BTreeMap<ReasonName, String> {
 pub fn named(names: &BTreeMap<ReasonName, String>, intent: ReasonName) -> String {
     match names.get(&intent) {
         Some(name) => name.clone(),
-        None if intent.is_none() => "(nothing answered)".to_owned(),
+        None if intent.is_none() => "(no intent recorded)".to_owned(),
         None => format!("#{:016x}", intent.0),
     }
 }

@@ -20,7 +20,7 @@ use tidegate_ai_agents::internal::{EmbeddingsConfig, ModelConfig};
 use tidegate_answers::dialogue::{Mode, Patience};
 use tidegate_answers::faq::Faq;
 use tidegate_answers::internal::Thresholds;
-use tidegate_channels::channel::{Channel, Check, Contents};
+use tidegate_channels::channel::{Check, Contents};
 use tidegate_channels::provider::Account;
 use tidegate_model::internal::pool;
 use tidegate_model::limits::NAME_BYTES_MAX;

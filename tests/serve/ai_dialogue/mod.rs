@@ -4,6 +4,7 @@ pub(super) mod customer;
 mod models;
 mod turns;
 mod waiting;
+mod wechat;
 
 use super::ai_forms::example_site;
 use super::configured::Site;

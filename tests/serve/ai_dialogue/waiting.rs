@@ -45,3 +45,25 @@ async fn leaving_a_form_logs_its_summary_and_priority_answers_become_one_task() 
         node.kill();
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_person_is_promised_only_if_the_closed_queue_takes_the_contact() {
+    let open_day = (jiff::Timestamp::now() + jiff::SignedDuration::from_hours(48)).strftime("%a").to_string().to_lowercase();
+    for (setting, is_promised) in [("async = true", true), ("", false)] {
+        let site = example_site();
+        waits_for_ai(&site);
+        let hours = format!("name = 'people'\nhours = 'later'\n{setting}\nwrap_up");
+        site.edit("policy.toml", "name = \"people\"\nwrap_up", &hours);
+        site.edit(
+            "policy.toml",
+            "[desk]",
+            &format!("[[hours]]\nname = 'later'\nzone = 'UTC'\nopen = {{ {open_day} = '09:00-10:00' }}\n[desk]"),
+        );
+        let node = site.start();
+        let customer = Customer::visitor(&node).await;
+        customer.says(&node, "充电宝冒烟了").await;
+        let transcript =
+            until("the hand-over", || Some(customer.transcript(&node).to_string()).filter(|all| all.contains("handed_over")));
+        assert_eq!([transcript.contains("正在为您转接"), !transcript.contains("refused")], [is_promised; 2], "{transcript}");
+    }
+}

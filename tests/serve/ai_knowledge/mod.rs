@@ -1,5 +1,6 @@
 //! Documents and embeddings on a real node. The texts are model-written.
 
+mod built_in;
 mod nightly;
 mod providers;
 

@@ -3,6 +3,7 @@
 //! The thresholds were chosen on four fifths of banking77's training file, CLINC150's out-of-scope training questions and BQ's groups
 //! from the 41st on. No question that is asked here was among those.
 
+use crate::support::run::tidegate;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -41,6 +42,11 @@ impl Drop for Server {
 }
 
 impl Set {
+    fn answerer(&self) -> Answerer {
+        let faq = Faq::new(self.entries.clone()).expect("a FAQ").0;
+        Answerer { faqs: Arc::new(Faqs::new([Answers::new(faq)])), ..Answerer::default() }
+    }
+
     /// Makes an entry of three of the texts, chosen by their hashes, and returns the others.
     fn add_entry(&mut self, id: &str, texts: BTreeSet<String>) -> Vec<String> {
         let mut questions = Vec::from_iter(texts);
@@ -87,7 +93,7 @@ async fn measure(name: &str, answerer: &Answerer, set: &Set) -> Measured {
     Measured { right, precision, reached }
 }
 
-/// By words, and with the model.
+/// By words, and with the model at the example server.
 async fn compare(name: &str, model: &str, set: &Set) -> (Measured, Measured) {
     let python = std::env::var_os("TIDEGATE_EMBEDDINGS_PYTHON").unwrap_or_else(|| skip("TIDEGATE_EMBEDDINGS_PYTHON is not set"));
     let (mut command, mut address) = (Command::new(python), String::new());
@@ -96,8 +102,7 @@ async fn compare(name: &str, model: &str, set: &Set) -> (Measured, Measured) {
         Server(command.arg("--port=0").env("OPENBLAS_NUM_THREADS", "1").stdout(Stdio::piped()).spawn().expect("Python"));
     BufReader::new(server.0.stdout.take().expect("a pipe")).read_line(&mut address).expect("its address");
 
-    let faq = Faq::new(set.entries.clone()).expect("a FAQ").0;
-    let mut answerer = Answerer { faqs: Arc::new(Faqs::new([Answers::new(faq)])), ..Answerer::default() };
+    let mut answerer = set.answerer();
     let by_words = measure(&format!("{name}, words"), &answerer, set).await;
     let settings = json!({ "address": address.trim(), "model": model, "timeout_s": 120 });
     answerer.embedder = Some(Arc::new(tidegate_server::internal::embedder(settings).expect("the server has started")));
@@ -145,4 +150,13 @@ async fn a_multilingual_model_answers_more_of_a_chinese_set() {
     }
     let (words, model) = compare("BQ", "paraphrase-multilingual-MiniLM-L12-v2", &set).await;
     assert!(model.right > words.right && model.precision >= 85.0 && model.reached >= 80.0);
+
+    // The example server shares no code with the built-in encoder.
+    let data = tempfile::tempdir().expect("a directory");
+    tidegate(["answers", "install-model", data.path().to_str().expect("UTF-8")]).ends(0, &[]);
+    let embedder = tidegate_server::internal::embedder_in(data.path(), Default::default()).expect("a model");
+    let answerer = Answerer { embedder: Some(Arc::new(embedder)), ..set.answerer() };
+    answerer.prepare().await.expect("the FAQ is embedded");
+    let built_in = measure("BQ, built in", &answerer, &set).await;
+    assert!((built_in.right - model.right).abs() < 0.5 && (built_in.reached - model.reached).abs() < 0.5);
 }

@@ -135,7 +135,7 @@ async fn an_ai_agents_work_gives_the_same_results_as_its_log() {
     let tenant = &outcomes["tenants"][0];
     assert_eq!(fields(&tenant["all"]["containment"], ["had", "contained", "handed_over"]), json!([3, 2, 1]));
     assert_eq!(fields(&tenant["intents"][0], ["had", "questions"]), json!([3, 4]));
-    assert_ne!(tenant["intents"][0]["intent"], "(nothing answered)");
+    assert_ne!(tenant["intents"][0]["intent"], "(no intent recorded)");
     assert!(review["messages"]["machines"].as_u64() >= Some(3), "{review}");
     assert_eq!(calibrated["ai"]["all"]["contacts"], 3);
 }

@@ -32,10 +32,10 @@ use std::sync::Arc;
 use tidegate_answers::dialogue::{Dialogue, Patience, Reason, Turn, handed_over};
 use tidegate_answers::internal::form::{Event, after_marker};
 use tidegate_answers::internal::{Formula, Steering};
-use tidegate_answers::signals::{Language, Signals};
-use tidegate_model::annotation::Annotation;
+use tidegate_answers::signals::Language;
 use tidegate_model::call::CallEvent;
 use tidegate_model::file::FileHash;
+use tidegate_model::internal::{Fact, FactKind};
 use tidegate_model::output::{HandOverReason, Item, Wake};
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::{ClaimId, Millis, QueueName, SeatId, Timestamp};
@@ -68,6 +68,7 @@ struct Message {
     chosen: Option<Chosen>,
     /// It is a letter whose words cannot be told from its greeting and signature.
     is_unclear: bool,
+    fact: Option<Fact>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -90,9 +91,26 @@ impl Message {
         matches!(self.chosen, Some(Chosen::Exactly(..) | Chosen::Stale))
     }
 
-    /// Whether it is a channel's words for a card, a sticker, a location or a recall.
+    /// Whether it is a channel's words for a card, a sticker, a location or a recall. Some channels and older logs have only a marker.
     fn is_card(&self) -> bool {
-        after_marker(&self.text).is_some() && ![MENU_CLICK, EDITED].iter().any(|marker| self.text.starts_with(marker))
+        match &self.fact {
+            Some(fact) => !matches!(fact.kind(), FactKind::Menu | FactKind::Transcript),
+            None => after_marker(&self.text).is_some() && !self.is_menu_click() && !self.text.starts_with(EDITED),
+        }
+    }
+
+    fn is_menu_click(&self) -> bool {
+        self.fact.as_ref().map_or_else(|| self.text.starts_with(MENU_CLICK), |fact| fact.kind() == FactKind::Menu)
+    }
+
+    /// What it gives for an argument of a tool. Of a card, that is only an order's number or an address, and never a price or a model.
+    fn argument(&self, is_code: bool) -> Option<&str> {
+        match &self.fact {
+            Some(fact) if self.is_card() => {
+                fact.field("order_id").filter(|_| is_code).or_else(|| fact.field("address").filter(|_| !is_code))
+            }
+            _ => Some(self.answer()),
+        }
     }
 
     /// The label that it picks, or else its text.
@@ -199,6 +217,8 @@ pub(crate) struct Talk {
     is_undelivered: bool,
     /// The closing lines of the customer's last letter.
     signature: Vec<String>,
+    /// What the channel has said of the customer's next message.
+    next_fact: Option<Fact>,
     /// Messages without an answer.
     heard: VecDeque<Message>,
     /// Each with the number of its item.
@@ -271,6 +291,7 @@ impl Talk {
             has_address: false,
             is_undelivered: false,
             signature: Vec::new(),
+            next_fact: None,
             heard: VecDeque::new(),
             lines: VecDeque::new(),
             services: None,
@@ -393,7 +414,9 @@ impl Talk {
                     _ if self.has_tool_calls => Content::MayConfirm,
                     _ => Content::Text,
                 };
-                if self.heard.back().is_some_and(|last| last.content == Content::Voice) {
+                let fact = self.next_fact.take().filter(|fact| fact.is_about(&whole));
+                let is_transcript = fact.as_ref().is_some_and(|fact| fact.kind() == FactKind::Transcript);
+                if is_transcript && self.heard.back().is_some_and(|last| last.content == Content::Voice) {
                     self.heard.pop_back();
                     // A tool call that is dropped here is made again, and gives its recorded result.
                     if self.heard.is_empty() {
@@ -401,7 +424,7 @@ impl Talk {
                     }
                 }
                 let chosen = self.choices.read(&TranscriptItem { body: text.as_bytes().into(), ..*item });
-                let message = Message { n: item.n, text, content, chosen, is_unclear };
+                let message = Message { n: item.n, text, content, chosen, is_unclear, fact };
                 if !message.is_label() && after_marker(&message.text).is_none() {
                     self.language.hear(&message.text);
                 }
@@ -419,7 +442,14 @@ impl Talk {
                     Some(file) if file.media_type.starts_with("audio/") || file.name.ends_with(".amr") => Content::Voice,
                     _ => Content::File,
                 };
-                self.heard.push_back(Message { n: item.n, text: String::new(), content, chosen: None, is_unclear: false });
+                self.heard.push_back(Message {
+                    n: item.n,
+                    text: String::new(),
+                    content,
+                    chosen: None,
+                    is_unclear: false,
+                    fact: None,
+                });
             }
             Item::FromSeat { seat } => self.take_reply(item.n, seat, &text()),
             Item::Whispered { seat } if seat == self.seat && item.n > self.own => {
@@ -625,7 +655,7 @@ impl Talk {
     pub(crate) fn give_up(&mut self, number: u32, reason: Reason) {
         if self.waits_for(number) {
             self.asked = Asked::No;
-            let text = self.pop();
+            self.pop();
             if self.leave_form(Route::new(reason.name(), None).why()) {
                 return;
             }
@@ -717,7 +747,7 @@ mod tests {
             limits: crate::gate::GateLimits::default(),
         };
         let item = |n, item, body: &str| TranscriptItem { n, at: Timestamp(0), item, body: body.as_bytes().into() };
-        let step = Item::Annotated { kind: Annotation::ToolCall };
+        let step = Item::Annotated { kind: tidegate_model::annotation::Annotation::ToolCall };
         let asked = [
             item(1, Item::Assigned { seat: SeatId(9) }, ""),
             item(2, Item::FromCustomer, "When do you open?"),

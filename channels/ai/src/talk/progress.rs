@@ -129,6 +129,7 @@ impl Talk {
         match kind {
             Annotation::Mail => self.visitor.note(&String::from_utf8_lossy(&item.body)),
             Annotation::SignIn | Annotation::Verified => self.identity.push(item.clone()),
+            Annotation::Fact => self.next_fact = serde_json::from_slice(&item.body).ok(),
             Annotation::ToolCall => self.has_tool_calls = true,
             Annotation::AiAnswered | Annotation::AiUnanswered if item.n > self.own => self.read_turn(item),
             Annotation::Picture if item.n > self.own => {

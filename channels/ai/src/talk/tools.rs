@@ -182,8 +182,9 @@ impl Talk {
         let asked = tool.arguments.iter().find(|one| Some(&one.name) == awaits.as_ref());
         let is_answer = message.content != Content::Description && message.chosen != Some(Chosen::Stale);
         let may_read = |is_code: bool| is_answer || is_code && message.content == Content::Description;
-        let value =
-            asked.filter(|one| may_read(one.is_code)).and_then(|one| Some((one.name.clone(), (one.read)(message.answer())?)));
+        let value = asked
+            .filter(|one| may_read(one.is_code))
+            .and_then(|one| Some((one.name.clone(), (one.read)(message.argument(one.is_code)?)?)));
         if value.is_none() && is_answer && message.text.contains(['?', '？']) {
             return;
         }
@@ -192,7 +193,7 @@ impl Talk {
         if is_answer && !message.is_label() && CANCEL.contains(&bare.as_str()) {
             return self.withdraw();
         }
-        let is_miss = value.is_none() && message.chosen != Some(Chosen::Stale);
+        let is_miss = value.is_none() && message.chosen != Some(Chosen::Stale) && !message.is_card();
         if is_miss && self.is_early(message) {
             self.progress.call = Some(Call { request, awaits, has_missed });
             return self.checkpoint(true);

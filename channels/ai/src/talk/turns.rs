@@ -3,7 +3,7 @@
 //! The order is: danger and a wish for a person, a write's confirmation, the open question, small talk, a form's start, a look-up.
 
 use super::status::{Status, TurnKind};
-use super::{Asked, Content, Deed, MENU_CLICK, Message, Talk, Wants, without_label};
+use super::{Asked, Content, Deed, Message, Talk, Wants, without_label};
 use crate::answering::FaqAnswer;
 use crate::choices::{Choices, Chosen};
 use crate::jobs::{Job, Output};
@@ -66,7 +66,8 @@ impl Talk {
         let is_danger = signals.topics.iter().any(|topic| matches!(topic, Topic::Danger | Topic::SelfHarm));
         // A form first takes the answers before a wish for a person, because they set the priority.
         let can_wait = self.progress.form.is_some() && self.asked == Asked::No && self.heard.front() != Some(message);
-        !message.is_label() && (signals.wants_person && !can_wait || is_danger || self.forms().alarmed_by(&message.text).is_some())
+        let is_own_words = !message.is_label() && (message.fact.is_none() || !message.is_card());
+        is_own_words && (signals.wants_person && !can_wait || is_danger || self.forms().alarmed_by(&message.text).is_some())
     }
 
     fn interrupt(&mut self, at: usize) {
@@ -181,7 +182,7 @@ impl Talk {
             && self.may_go_on(&message)
             && message.content != Content::Description
             && !message.is_label()
-            && !message.text.starts_with(MENU_CLICK)
+            && !message.is_menu_click()
             && Act::of(&message.text) == Act::Remark
         {
             return self.await_rest(&message, Some(entries.clone()));
@@ -212,7 +213,7 @@ impl Talk {
                 }
                 // Nobody rephrases a letter.
                 None if is_missed_letter => self.give_up_on_oldest(Reason::Misses),
-                None if oldest.starts_with(MENU_CLICK) => self.give_up_on_oldest(Reason::Asked),
+                None if self.heard.front().is_some_and(Message::is_menu_click) => self.give_up_on_oldest(Reason::Asked),
                 None if self.status == Status::Answered && self.services.is_some() && Act::of(&oldest) == Act::Satisfied => {
                     self.ask_whether_solved()
                 }
@@ -267,7 +268,7 @@ impl Talk {
     }
 
     fn give_up_on_oldest(&mut self, reason: Reason) {
-        let text = self.pop();
+        self.pop();
         let turn = self.begun().give_up(reason);
         self.turn(turn);
     }

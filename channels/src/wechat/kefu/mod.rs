@@ -37,6 +37,7 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 use tidegate_http::Egress;
+use tidegate_model::internal::Fact;
 use tidegate_model::port::{BoxFuture, Delivery, FileFacts, PortError, Promise, PushAnswer, Undelivered};
 use tidegate_model::{ConversationId, CustomerId, TenantId};
 use tokio::sync::{Notify, OnceCell};
@@ -391,8 +392,10 @@ impl Puller {
         if self.been.len() > BEEN_MAX {
             self.been.pop_front();
         }
+        let facts = super::facts::of_page(&answer);
         for customers in by_customer(&page.items).chunks(AT_ONCE) {
-            let taken = futures_util::future::join_all(customers.iter().map(|items| self.customer(items, first_start_s))).await;
+            let taken =
+                futures_util::future::join_all(customers.iter().map(|items| self.customer(items, &facts, first_start_s))).await;
             if taken.contains(&false) {
                 return Err("a message could not be stored".to_owned());
             }
@@ -407,9 +410,9 @@ impl Puller {
     }
 
     /// Hands one customer's items over, one after the other: whose session it is may have to be asked at the first.
-    async fn customer(&self, items: &[&Item], first_start_s: u64) -> bool {
+    async fn customer(&self, items: &[&Item], facts: &HashMap<&str, Fact>, first_start_s: u64) -> bool {
         for item in items {
-            if !self.item(item, first_start_s).await {
+            if !self.item(item, facts.get(item.id.as_str()), first_start_s).await {
                 return false;
             }
         }
@@ -417,7 +420,7 @@ impl Puller {
     }
 
     /// Hands one item over; false when it did not become durable.
-    async fn item(&self, item: &Item, first_start_s: u64) -> bool {
+    async fn item(&self, item: &Item, fact: Option<&Fact>, first_start_s: u64) -> bool {
         let Inner { config, health, peers, sessions, .. } = &*self.kefu;
         let account = config.account.account;
         let thread = conversation(account, &item.from);
@@ -473,6 +476,9 @@ impl Puller {
             name: None,
             said,
         };
+        if let Some(fact) = fact {
+            peers.describe(thread, event.event, fact.clone());
+        }
         self.intake.take(event, ITEM_PATIENCE).await
     }
 

@@ -131,6 +131,11 @@ pub(super) struct TranscriptRow {
     /// With `call_record`.
     #[serde(skip_serializing_if = "Option::is_none")]
     call: Option<TranscriptCall>,
+    /// With `other`: the channel wrote the text of the next `from_customer`, if that begins with `start`. `kind` is `menu`, `product`,
+    /// `order`, `link`, `location`, `mini_program`, `recall` or `transcript`, and `fields` has the provider's values.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    fact: Option<tidegate_model::internal::Fact>,
 }
 
 /// A finished call in short. The list of calls has its whole record.
@@ -398,6 +403,7 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         summary: None,
         options: None,
         call: None,
+        fact: None,
     };
     let step = |kind| TranscriptRow { summary: member(item, "summary"), ..row(kind) };
     let file = || {
@@ -468,6 +474,9 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         }
         Item::Annotated { kind: Annotation::Choices } => {
             TranscriptRow { options: member(item, "options"), ..row(RowKind::Choices) }
+        }
+        Item::Annotated { kind: Annotation::Fact } => {
+            TranscriptRow { fact: serde_json::from_slice(&item.body).ok(), ..row(RowKind::Other) }
         }
         Item::InReplyTo { n } => TranscriptRow { of: Some(n), ..row(RowKind::InReplyTo) },
         Item::TaskData { .. } => {

@@ -4,6 +4,7 @@ pub mod behaviour;
 mod call_record;
 pub mod campaign;
 mod desk_state;
+mod fact;
 pub mod pool;
 mod shard;
 pub mod since;
@@ -12,6 +13,7 @@ pub mod spreadsheet;
 
 pub use call_record::{CallDirection, CallRecord};
 pub use desk_state::Told;
+pub use fact::{Fact, FactKind};
 pub use shard::ShardId;
 
 /// The bytes of [`Inbound::known_n`](crate::input::Inbound::known_n) in an encoded entry, if it is a customer's.

@@ -124,3 +124,5 @@ pub const AI_TURNS: u32 = 11;
 /// A hand-over may carry a message that is sent only if it succeeds. A written contact that is handed over to a closed asynchronous
 /// queue waits there.
 pub const HAND_OVER_PROMISES: u32 = 11;
+/// A channel may say what the customer's next message is: a card, a click, a recall or a transcript.
+pub const FACTS: u32 = 11;
