@@ -213,15 +213,19 @@ async fn an_ai_agents_queue_does_not_get_the_e_mail_that_a_person_begins() {
 }
 
 #[test]
-fn a_hand_over_that_would_refuse_mail_is_warned_of() {
-    let site = &with_ai_agent().site;
+fn mail_that_is_handed_over_waits_for_a_closed_queue() {
+    let site = ai_site();
     let config = std::fs::read_to_string(site.path("tidegate.toml")).expect("a configuration");
     let people = config.lines().find_map(|line| line.trim().strip_prefix("people = \"")?.split('"').next()).expect("a queue");
     let queue = format!("[[queue]]\nname = \"{people}\"");
-    let hours = "[[hours]]\nname = 'office'\nzone = 'UTC'\nopen = { mon-fri = '09:00-18:00' }";
+    let open_day = (jiff::Timestamp::now() + jiff::SignedDuration::from_hours(48)).strftime("%a").to_string().to_lowercase();
+    let hours = format!("[[hours]]\nname = 'office'\nzone = 'UTC'\nopen = {{ {open_day} = '09:00-18:00' }}");
     site.edit("policy.toml", &queue, &format!("{hours}\n{queue}\nhours = 'office'"));
-    let check = ["config", "check", &site.path("tidegate.toml").display().to_string()].map(str::to_owned);
-    crate::support::run::tidegate(check).ends(0, &["e-mail that is handed over outside"]);
+    let shop = Shop::of(site);
+    shop.post(&letter(WEI, "a", &["Subject: "], "Please do not cancel my order."));
+    eventually("the hand-over", || shop.contacts().pop().filter(|contact| contact["queue"] == people));
+    let reply = tidegate_email::Message::parse(shop.sent(1)[0].as_bytes()).expect("a message").text;
+    assert!(reply.contains("on to a person"), "{reply}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
