@@ -120,7 +120,8 @@ fn erase_half(site: &Site, customers: &[Customer]) -> Checked {
         let path = format!("/v1/tenants/1/customers/{}/erase", customer.conversation);
         site.demand(ADMIN, "POST", &path, json!({ "cancel_contacts": true }))?;
     }
-    let calls = site.get(ADMIN, "/v1/tenants/1/tool-calls?max=200")?.to_string();
+    let pages = [0, 50, 100].map(|offset| site.get(ADMIN, &format!("/v1/tenants/1/tool-calls?offset={offset}")));
+    let calls = json!(pages.into_iter().collect::<Checked<Vec<_>>>()?).to_string();
     for customer in erased {
         let places = format!("{} {} {calls}", customer.transcript(site, 0)?, page(site, &customer.token)?);
         for word in customer.codes.iter().chain([&customer.name]) {

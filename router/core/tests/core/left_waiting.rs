@@ -221,7 +221,8 @@ fn a_customer_whom_an_ai_agent_hands_to_a_closed_queue_is_told_that_it_is_closed
 #[test]
 fn a_hand_over_waits_in_a_closed_asynchronous_queue() {
     for (version, settings, waits) in [(10, "async = true", false), (11, "async = true", true), (11, "", false)] {
-        let mut floor = floor(version, &with_evening(settings), &[(&["reception", "ai"], 1)]);
+        let mut floor = floor(version, &with_evening(""), &[(&["reception", "ai"], 1)]);
+        crate::campaigns::set_policy(&mut floor, &with_evening(settings));
         floor.begin(1);
         let claim = floor.accept(1);
         floor.seat(1, SeatAct::HandOver { claim, queue: QueueName::of("evening"), why: HandOver::Asked });
