@@ -1,10 +1,10 @@
 //! The AI agent's choices, forms, tools and pictures, as customers meet them.
 
 pub(super) mod customer;
+mod facts;
 mod models;
 mod turns;
 mod waiting;
-mod wechat;
 
 use super::ai_forms::example_site;
 use super::configured::Site;
