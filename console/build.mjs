@@ -170,13 +170,15 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const campaigns = await buildSection("campaigns", (path) => needed.has(path), { ".css": "empty" });
   const entryPoints = { app: "app/main.tsx", zh: "chinese:files", chat: "app/chat/main.tsx", widget: "app/widget/main.ts" };
   const { metafile, outputFiles } = await build({ ...options, entryPoints, plugins: [workforce.lend, settings.lend, campaigns.lend, chinese, trim] });
+  // A module, because the decoder reads `import.meta`. It holds no state of the page.
+  const amr = await build({ ...options, entryPoints: { amr: "app/transcript/amr.ts" }, format: "esm" });
   checkDisjoint(Object.keys(metafile.outputs["dist/app.js"].inputs), workforce.inputs, settings.inputs, campaigns.inputs);
   const missing = Object.keys(metafile.outputs["dist/chat.js"].inputs).filter(isMoved);
   if (missing.length) throw new Error(`The chat needs ${missing}: add it to CHAT_FILES`);
   await rm(`${here}dist`, { recursive: true, force: true });
   await cp(`${here}static`, `${here}dist`, { recursive: true });
-  const files = [...workforce.files, ...settings.files, ...campaigns.files, ...outputFiles.filter(({ path }) => path !== style.path), style];
+  const files = [...workforce.files, ...settings.files, ...campaigns.files, ...amr.outputFiles, ...outputFiles.filter(({ path }) => path !== style.path), style];
   for (const { path, contents } of files) await writeFile(path, contents);
   await linkVersions("chat.html");
-  await writeFile(`${here}dist/licences.txt`, await licences([...workforce.inputs, ...settings.inputs, ...campaigns.inputs, ...Object.keys(metafile.inputs)]));
+  await writeFile(`${here}dist/licences.txt`, await licences([...workforce.inputs, ...settings.inputs, ...campaigns.inputs, ...Object.keys({ ...metafile.inputs, ...amr.metafile.inputs })]));
 }

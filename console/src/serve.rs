@@ -19,11 +19,13 @@ use std::sync::{Arc, LazyLock};
 
 macro_rules! csp {
     ($frames:literal) => {
-        csp!("connect-src 'self'", $frames)
+        csp!("", "connect-src 'self'", $frames)
     };
-    ($reach:literal, $frames:literal) => {
+    ($scripts:literal, $reach:literal, $frames:literal) => {
         concat!(
-            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; ",
+            "default-src 'none'; script-src 'self'",
+            $scripts,
+            "; style-src 'self'; img-src 'self' blob:; ",
             $reach,
             "; base-uri 'none'; ",
             "media-src blob:; form-action 'none'; require-trusted-types-for 'script'; trusted-types 'none'; frame-ancestors ",
@@ -36,10 +38,10 @@ macro_rules! csp {
 pub const CSP_PAGE: &str = csp!("'none'");
 /// As [`CSP_PAGE`], but pages of the same origin may frame it: the customer's page stands beside a shop's.
 pub const CSP_CHAT: &str = csp!("'self'");
-/// The workplace frames the practice page.
-const CSP_WORKPLACE: &str = csp!("connect-src 'self'; frame-src 'self'", "'none'");
+/// The workplace frames the practice page. Its own scripts may compile WebAssembly, which decodes voice messages; `eval` stays banned.
+const CSP_WORKPLACE: &str = csp!(" 'wasm-unsafe-eval'", "connect-src 'self'; frame-src 'self'", "'none'");
 /// The browser keeps the practice page's inbox from reaching any node.
-const CSP_PRACTICE: &str = csp!("connect-src 'none'", "'self'");
+const CSP_PRACTICE: &str = csp!("", "connect-src 'none'", "'self'");
 
 /// Where pages stand.
 const PAGES: &[(&str, &str)] = &[

@@ -70,6 +70,7 @@ pub const FILES: &[File] = files! {
     Page "wall.html";
     Module "app.js";
     Module "zh.js";
+    Module "amr.js";
     Module "settings.js";
     Module "campaigns.js";
     Module "workforce.js";

@@ -58,7 +58,10 @@ async fn every_file_has_its_headers() {
         ] {
             assert!(policy.contains(rule), "{}: {rule} is not in {policy}", file.name);
         }
-        assert!(!policy.contains("unsafe") && !policy.contains("http") && !policy.contains('*'), "{policy}");
+        let decodes_audio = matches!(file.name, "console.html" | "desk.html");
+        assert_eq!(policy.contains("script-src 'self' 'wasm-unsafe-eval';"), decodes_audio, "{}: {policy}", file.name);
+        assert_eq!(policy.matches("unsafe").count(), usize::from(decodes_audio), "{}: {policy}", file.name);
+        assert!(!policy.contains("http") && !policy.contains('*'), "{policy}");
         let is_framed = matches!(file.name, "chat.html" | "practice.html");
         let framed = if is_framed { "frame-ancestors 'self'" } else { "frame-ancestors 'none'" };
         assert!(policy.ends_with(framed), "{}: {policy}", file.name);

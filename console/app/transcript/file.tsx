@@ -17,6 +17,23 @@ const AUDIO = /^audio\/[\w-]+$/;
 
 type Load = () => Promise<Blob>;
 
+class UnplayableError extends Error {}
+
+let failedLoads = 0;
+
+async function playable(file: Blob): Promise<Blob> {
+  if (file.type !== "audio/amr") return file;
+  // The address is relative to this script. Browsers remember one that has failed.
+  const address = `./amr.js${failedLoads ? `?retry=${failedLoads}` : ""}`;
+  const { amrAsWav }: typeof import("./amr") = await import(/* @vite-ignore */ address).catch((error) => {
+    failedLoads += 1;
+    throw error;
+  });
+  const converted = await amrAsWav(new Uint8Array(await file.arrayBuffer())).catch(() => undefined);
+  if (!converted) throw new UnplayableError();
+  return converted;
+}
+
 /** An address for a blob, for as long as the component shows it. */
 export function useBlobAddress(blob?: Blob): string | undefined {
   const [address, setAddress] = useState<string>();
@@ -84,12 +101,15 @@ interface AudioProps {
   load: Load;
   /** Given for audio that may grow. It is loaded again when this changes, when it is resumed, and when it runs out. */
   revision?: number;
+  /** Shown if the audio arrives but cannot be played. */
+  unplayable?: string;
 }
 
-function Player({ first, load, revision }: AudioProps & { first: Blob }): VNode {
+function Player({ first, load, revision, unplayable }: AudioProps & { first: Blob }): VNode {
   const element = useRef<HTMLAudioElement>(null);
   const [part, setPart] = useState({ blob: first, from: 0, plays: true });
   const known = useRef({ revision, size: first.size, isFresh: true }).current;
+  const [failed, setFailed] = useState<Blob>();
   const address = useBlobAddress(part.blob);
   useLayoutEffect(() => {
     const audio = element.current;
@@ -108,18 +128,23 @@ function Player({ first, load, revision }: AudioProps & { first: Blob }): VNode 
   }
   useEffect(() => void (revision === known.revision || extend()), [revision]);
   const onPlay = (): unknown => (known.isFresh ? (known.isFresh = false) : extend());
-  return <audio ref={element} class="transcript-audio" controls src={address} onPlay={onPlay} onEnded={() => extend(true)} />;
+  return (
+    <>
+      <audio ref={element} class="transcript-audio" controls src={address} onPlay={onPlay} onEnded={() => extend(true)} onError={() => setFailed(part.blob)} />
+      {failed === part.blob && unplayable && <Failure text={unplayable} />}
+    </>
+  );
 }
 
 /** A button that becomes a player. */
-export function AudioButton({ load, revision, label, failure }: AudioProps & { label: string; failure: string }): VNode {
+export function AudioButton({ load, revision, unplayable, label, failure }: AudioProps & { label: string; failure: string }): VNode {
   const [blob, setBlob] = useState<Blob>();
   const { busy, error, run } = useAction();
-  if (blob) return <Player first={blob} load={load} revision={revision} />;
+  if (blob) return <Player first={blob} load={load} revision={revision} unplayable={unplayable} />;
   return (
     <>
       <Button small icon={Play} class="play" data-open disabled={busy} onClick={() => run(() => load().then(setBlob))}>{label}</Button>
-      {!!error && <Failure text={failure} />}
+      {!!error && <Failure text={(error instanceof UnplayableError && unplayable) || failure} />}
     </>
   );
 }
@@ -142,7 +167,7 @@ export function FileView({ file, load, onRequest }: { file: Omit<Attachment, "fi
         <span class="grow"><bdi>{name}</bdi> <small>{bytesText(file.bytes)} · {shared("download")}</small></span>
       </button>
       {isPicture && !isWanted && <Button small icon={Image} data-open onClick={() => setWanted(true)}>{shared("show")}</Button>}
-      {AUDIO.test(file.media_type) && <AudioButton load={loadAs(file.media_type)} label={shared("play")} failure={shared("download-failed")} />}
+      {AUDIO.test(file.media_type) && <AudioButton load={() => loadAs(file.media_type)().then(playable)} label={shared("play")} failure={shared("download-failed")} unplayable={shared("unplayable")} />}
       {!!error && <Failure text={shared("download-failed")} />}
     </div>
   );

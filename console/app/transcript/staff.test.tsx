@@ -115,3 +115,15 @@ test("the node's message in a person's conversation is not the AI assistant's", 
   const { texts } = show(numbered({ kind: "began" }, told, { kind: "assigned", seat: "9", ai: true }, told, { kind: "assigned", seat: "1" }, told));
   expect(texts(".who bdi")).toEqual(["Automatic message", "AI assistant", "Automatic message"]);
 });
+
+test.each([
+  ["en", "Automatic transcript, which may contain errors Where is it?", "This voice message could not be transcribed"],
+  ["zh", "自动转写，可能有误 Where is it?", "这条语音未能转写"],
+] as const)("a transcript stands under its voice message, marked as one in %s", (to, marked, failed) => {
+  language.value = to;
+  const voice = { text: undefined, file: { file: "f", name: "voice.amr", media_type: "audio/amr", bytes: 38 } };
+  const heard = (of: number, text: string) => ({ kind: "voice_transcript", of, text });
+  const { all, texts } = show(numbered(voice, voice, {}, heard(1, "Where is it?"), heard(2, "")), { match: 4 });
+  expect([1, 2, 3].map((n) => texts(`[data-n='${n}'] [data-transcript]`))).toEqual([[marked], [failed], []]);
+  expect([all("[data-n]").length, all("[data-match]").map((one) => one.dataset.n)]).toEqual([3, ["1"]]);
+});

@@ -2,10 +2,10 @@
 
 import { Bot, Mail } from "lucide-preact";
 import type { ComponentChildren, VNode } from "preact";
-import { itemText, visibleName } from "../lib/text";
+import { itemText, visible, visibleName } from "../lib/text";
 import { Entries, type Entry } from "./entries";
 import { AudioButton } from "./file";
-import { type FetchFile, isAutomatic, type Item, type Outgoing } from "./item";
+import { type FetchFile, isAutomatic, type Item, keyOf, type Outgoing } from "./item";
 import { shared } from "./messages";
 import { asWritten, deliveries, withMails } from "./order";
 import { rowKind } from "./rows";
@@ -70,10 +70,17 @@ function handoverNotes(items: Item[]): Set<number> {
   return notes;
 }
 
+/** A speech service's words. They are never shown as something that the customer wrote. */
+function VoiceTranscript({ text }: { text?: string }): VNode {
+  if (!text) return <small class="transcript-status" data-transcript>{t("voice-untranscribed")}</small>;
+  return <p class="transcript-bubble transcript-spoken" data-transcript><small>{t("voice-transcript")}</small> <bdi>{visible(text)}</bdi></p>;
+}
+
 function entriesOf(props: StaffItemsProps): Entry[] {
   const { items, agentName, isOwn, queueName = visibleName, fetchAudio, renderItem, arrange, match } = props;
   const customer = props.customer || visibleName(items.findLast((item) => item.kind === "profile")?.profile?.name);
   const [states, handovers] = [deliveries(items), handoverNotes(items)];
+  const spoken = new Map(items.flatMap((item) => (item.kind === "voice_transcript" && item.of ? [[keyOf({ ...item, n: item.of }), item] as const] : [])));
   const evidence = new Set(items.flatMap((item) => item.messages ?? []));
   const agent = ({ ai, seat, at }: Item): string => (ai ? shared("ai") : seat ? agentName(seat, at) : shared("agent"));
 
@@ -108,12 +115,15 @@ function entriesOf(props: StaffItemsProps): Entry[] {
     const label = isHandover ? "handover" : isThirdParty && isOutgoing ? "to-third-party" : kind === "recording" ? "" : kind;
     // An e-mail stands for the item with its text, too.
     const numbers = item.isMerged ? [] : kind === "mail" && item.text ? [n, n + 1] : [n];
+    const transcript = item.file && !item.erased ? spoken.get(keyOf(item)) : undefined;
+    if (transcript && !item.isMerged) numbers.push(transcript.n);
     const delivery = item.isMerged ? undefined : states.get(n);
     return {
       type: "message",
       item: kind === "mail" && item.file ? { ...item, file: { ...item.file, name: t("original-mail") } } : item,
       text,
       isMarkdown,
+      extra: transcript && <VoiceTranscript text={transcript.text} />,
       author,
       isOutgoing,
       isNote,

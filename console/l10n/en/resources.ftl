@@ -646,6 +646,7 @@ key-token_file = Token
 key-token_url = Token address
 key-tokens_per_minute = Tokens a minute
 key-transcribe_calls = Transcribe all calls
+key-transcribe_messages = Transcribe voice messages from other channels
 key-transcription_model = Transcription model
 key-trunk = Trunk
 key-trusted_header = Trusted authentication header

@@ -11,6 +11,7 @@ download-failed = The download failed. Please try again later.
 enlarge = Enlarge { $name }
 show = Show
 play = Play
+unplayable = This audio cannot be played here. Download it and try another player.
 today = Today
 yesterday = Yesterday
 unread = New messages

@@ -643,6 +643,7 @@ key-token_file = 令牌
 key-token_url = 令牌地址
 key-tokens_per_minute = 每分钟 token 数
 key-transcribe_calls = 转写所有通话
+key-transcribe_messages = 转写其他渠道的语音消息
 key-transcription_model = 语音识别模型
 key-trunk = 中继
 key-trusted_header = 可信的认证邮件头

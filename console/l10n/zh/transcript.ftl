@@ -11,6 +11,7 @@ download-failed = 下载失败，请稍后再试。
 enlarge = 放大 { $name }
 show = 查看
 play = 播放
+unplayable = 无法在此播放该音频，请下载后用其他播放器打开。
 today = 今天
 yesterday = 昨天
 unread = 新消息

@@ -3,6 +3,7 @@
 import { effect, signal } from "@preact/signals";
 import { playOn } from "../../lib/devices";
 import { browserStore } from "../../lib/storage";
+import { wav } from "../../lib/wav";
 
 const RATE = 8_000;
 export const RING_MS = 2_500;
@@ -25,18 +26,13 @@ function ringSample(seconds: number): number {
   return 8_000 * Math.min(1, 50 * into, 50 * (BURST_S - into)) * (wave(660) + wave(680));
 }
 
-/** 16-bit mono. */
-function wav(ms: number, sample: (seconds: number) => number): Blob {
-  const samples = Int16Array.from({ length: (RATE * ms) / 1000 }, (_, at) => sample(at / RATE));
-  const format = [Uint32Array.of(16), Uint16Array.of(1, 1), Uint32Array.of(RATE, 2 * RATE), Uint16Array.of(2, 16)];
-  return new Blob(["RIFF", Uint32Array.of(36 + samples.byteLength), "WAVEfmt ", ...format, "data", Uint32Array.of(samples.byteLength), samples], { type: "audio/wav" });
-}
+const sound = (ms: number, sample: (seconds: number) => number): Blob => wav(Int16Array.from({ length: (RATE * ms) / 1000 }, (_, at) => sample(at / RATE)), RATE);
 
 let address: string | undefined;
 
 /** Rings until the returned function is called. */
 export function ring(on: "speaker" | "ringer"): () => void {
-  const element = new Audio((address ??= URL.createObjectURL(wav(RING_MS, ringSample))));
+  const element = new Audio((address ??= URL.createObjectURL(sound(RING_MS, ringSample))));
   element.loop = true;
   // A browser may refuse until the page has been clicked.
   const play = (): unknown => element.play().catch(() => {});
@@ -55,7 +51,7 @@ const chimes = new Map<string, HTMLAudioElement>();
 export function chime(tonesHz: number[]): void {
   const tone = (hz: number, into: number): number => (into < 0 ? 0 : 2_600 * Math.exp(-19 * into) * Math.sin(2 * Math.PI * hz * into));
   const sample = (seconds: number): number => tonesHz.reduce((sum, hz, at) => sum + tone(hz, seconds - at * CHIME_STEP_S), 0);
-  const element = chimes.get(tonesHz.join()) ?? new Audio(URL.createObjectURL(wav(CHIME_MS, sample)));
+  const element = chimes.get(tonesHz.join()) ?? new Audio(URL.createObjectURL(sound(CHIME_MS, sample)));
   chimes.set(tonesHz.join(), element);
   // Before the first click, or without a sound device, the page still shows everything.
   const stop: () => void = playOn(element, "ringer", () => element.play().then(stop, stop));
