@@ -13,7 +13,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use tidegate_model::annotation::{self, Annotation, Profile};
 use tidegate_model::call::CallEvent;
-use tidegate_model::internal::Fact;
+use tidegate_model::internal::{Fact, VoiceTranscript};
 use tidegate_model::name::ReasonName;
 use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
@@ -251,6 +251,12 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
             Some(ChatNote::Stopped) => frame.kind = "email_stopped",
             _ => {}
         },
+        Item::Annotated { kind: Annotation::VoiceTranscript } if conversation.is_some() => {
+            let transcript = VoiceTranscript::read(&item.body);
+            frame.kind = "voice_transcript";
+            frame.of = transcript.map(|transcript| transcript.of());
+            frame.text = transcript.map(|transcript| transcript.text().into());
+        }
         Item::Annotated { kind: Annotation::Choices } => (frame.kind, frame.options) = ("choices", member(item, "options")),
         Item::Annotated { kind: Annotation::Fact } if conversation.is_some() => {
             frame.fact = serde_json::from_slice(&item.body).ok()
@@ -396,6 +402,15 @@ mod tests {
                 assert_eq!(text.split_once(r#""kind":"#).map(|(_, rest)| rest), Some(expected));
             }
         }
+    }
+
+    #[test]
+    fn only_staff_get_the_transcript_of_a_voice_message() {
+        let item = Item::Annotated { kind: Annotation::VoiceTranscript };
+        let item = TranscriptItem { n: 4, at: Timestamp(5), item, body: VoiceTranscript::body(3, "Hello").as_bytes().into() };
+        let show = |conversation| frame(TenantId(1), &item, conversation, &NameTable::default());
+        assert!(show(Some(ConversationId(1))).ends_with(r#""kind":"voice_transcript","of":3,"text":"Hello"}"#));
+        assert!(show(None).ends_with(r#""kind":"other"}"#));
     }
 
     #[test]

@@ -5,7 +5,7 @@ use crate::resources::{Follower, InForce};
 use futures_util::future::BoxFuture;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
-use tidegate_ai_agents::internal::{Agents, Cards, FormStarter, NodeServices, Verdicts, VerdictsFeature};
+use tidegate_ai_agents::internal::{Agents, Cards, FormStarter, NodeServices, Verdicts, VerdictsFeature, VoiceMessages};
 use tidegate_campaigns::internal::{Campaigns, LookAhead};
 use tidegate_channels::internal::Node;
 use tidegate_model::port::PortError;
@@ -16,6 +16,8 @@ use tidegate_router::http::{Api, Forecaster, Problem};
 use tidegate_router::internal::{FeatureRecords, Removal, attach_feature_records};
 use tidegate_services::internal::{Context, ErasedRecords, Feature, Features};
 use tidegate_tools::internal::Tools;
+use tidegate_voice::Voice;
+use tidegate_voice::internal::speech_to_text;
 use utoipa::openapi::OpenApi;
 
 /// What single features need beside the [`Context`].
@@ -57,7 +59,8 @@ pub(crate) struct Connections {
 
 features!(|context, extras| {
     add tools: Tools = Tools::new(context);
-    add forms: FormStarter = FormStarter::new(extras.agents, NodeServices::new(context, &tools));
+    add voice_messages: VoiceMessages = Arc::default();
+    add forms: FormStarter = FormStarter::new(extras.agents, NodeServices::new(context, &tools, &voice_messages));
     add cards: Cards = Cards::new(context, extras.agents, &tools);
     add verdicts: VerdictsFeature = VerdictsFeature::new(context, extras.verdicts);
     add review: Review = Review::new(context, extras.reviews)?;
@@ -66,9 +69,9 @@ features!(|context, extras| {
     let sources = Sources::new(context.history.clone(), workforce);
     add campaigns: Campaigns = Campaigns::new(context, look_ahead(&sources));
     => Connections {
-        ai_services: NodeServices::new(context, &tools),
+        ai_services: NodeServices::new(context, &tools, &voice_messages),
         forecaster: forecaster(sources, campaigns.running()),
-        followers: vec![tools, cards, campaigns.clone(), review],
+        followers: vec![tools, cards, campaigns.clone(), review, voice_messages],
         campaigns,
     }
 });
@@ -131,6 +134,15 @@ impl Follower for Cards {
 impl Follower for Review {
     fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
         Box::pin(async move { self.set_rules(tenant, now.review.as_deref()) })
+    }
+}
+
+impl Follower for VoiceMessages {
+    fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {
+        let mut lines = now.accounts.of::<Voice>();
+        lines.sort_by_key(|(account, _)| account.account);
+        self.set_service(tenant, lines.iter().find_map(|(_, line)| speech_to_text(line)));
+        Box::pin(std::future::ready(()))
     }
 }
 

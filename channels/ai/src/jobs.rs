@@ -17,8 +17,6 @@ use tokio::time::timeout;
 
 /// Tools and models have shorter limits of their own.
 const JOB_MAX: Duration = Duration::from_secs(120);
-/// A provider's transcription of a voice message is a message of its own.
-const TRANSCRIPTION_WITHIN: Duration = Duration::from_secs(3);
 /// How long the rest of a turn is awaited.
 const BURST_GAP: Duration = Duration::from_secs(2);
 /// The instructions with which a model is asked to propose a tool call.
@@ -40,7 +38,8 @@ pub(crate) enum Job {
         request: ToolRequest,
         is_chinese: bool,
     },
-    AwaitTranscription,
+    /// Gives a voice message's transcript so long to appear.
+    AwaitTranscription(Duration),
     /// Waits for the rest of a turn. Then it gives back the choices of a look-up that was unsure, if there was one.
     Pause(Option<Vec<FaqAnswer>>),
     /// Whether this message answers a tool's question.
@@ -57,6 +56,7 @@ pub(crate) enum Output {
     Proposal(Act, Vec<Found>),
     Action(Option<FaqAnswer>),
     Description(Option<String>),
+    NoTranscript,
     Tool(ToolOutcome),
     Confirmation(Option<ToolOutcome>),
     Paused,
@@ -132,9 +132,9 @@ impl Job {
                     let sure = match_entries(faqs.all(), &text, None, SOURCES_MAX).sure;
                     Output::Action(sure.filter(|entry| entry.action.is_some()).map(FaqAnswer::of))
                 }
-                Self::AwaitTranscription => {
-                    tokio::time::sleep(TRANSCRIPTION_WITHIN).await;
-                    Output::Description(None)
+                Self::AwaitTranscription(within) => {
+                    tokio::time::sleep(within).await;
+                    Output::NoTranscript
                 }
                 Self::Pause(entries) => {
                     tokio::time::sleep(BURST_GAP).await;

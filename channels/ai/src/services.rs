@@ -112,6 +112,9 @@ pub trait Services: Send + Sync {
     /// The content of a picture, unless it is too large or cannot be read.
     fn picture(&self, file: FileHash) -> BoxFuture<Option<Vec<u8>>>;
 
+    /// Whether the server logs a transcript of each voice message.
+    fn transcribes(&self) -> bool;
+
     /// Returns the number of the note's item, or none if it is refused.
     fn log(&self, conversation: ConversationId, note: Note) -> BoxFuture<Option<u32>>;
 }

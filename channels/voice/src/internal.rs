@@ -3,6 +3,7 @@
 pub use crate::config::check_listener;
 pub use crate::probe::test_trunks;
 pub use crate::refusals::stray_refusals;
+pub use crate::speech::speech_to_text;
 pub use crate::trace::{SipTrace, TraceCommand, TraceReply, TraceSettings, TracedLine, TracedMessage};
 
 /// The listener that a line opens or shares.

@@ -414,6 +414,8 @@ pub struct Speech {
     pub voice: String,
     /// Also transcribe calls with people and outside bots, for the desk and the quality review.
     pub transcribe_calls: bool,
+    /// Also transcribe the voice messages that customers send on the tenant's other channels.
+    pub transcribe_messages: bool,
     /// Seconds that one request may take.
     pub timeout_s: u16,
 }
@@ -428,6 +430,7 @@ impl Default for Speech {
             speech_model: "tts-1".into(),
             voice: "alloy".into(),
             transcribe_calls: true,
+            transcribe_messages: true,
             timeout_s: 15,
         }
     }

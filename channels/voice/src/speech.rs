@@ -8,11 +8,13 @@ use http_body_util::Full;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use std::collections::HashMap;
+use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::provider::Secret;
 use tidegate_http::client::Client;
 use tidegate_media::{Clip, RATE, sound, wav};
 use tidegate_model::limits::BODY_BYTES_MAX;
+use tidegate_model::port::BoxFuture;
 
 const RESPONSE_BYTES_MAX: usize = 16 << 20;
 /// What recognisers are trained on. Some take nothing else.
@@ -21,6 +23,8 @@ const UPLOAD_RATE: usize = 16_000;
 const SAMPLES_PER_TIMEOUT: usize = 30 * RATE;
 /// Edited campaigns bring ever new texts, so the kept audio starts anew at an hour.
 const KEPT_SAMPLES_MAX: usize = 3_600 * RATE;
+
+type SpeechToText = Box<dyn Fn(&str, Vec<u8>) -> BoxFuture<Result<String, String>> + Send + Sync>;
 
 pub struct Speech {
     pub settings: settings::Speech,
@@ -65,15 +69,25 @@ impl Speech {
     pub async fn transcribe(&self, samples: Vec<i16>, language: Language) -> Result<String, String> {
         let timeout = self.timeout() * samples.len().div_ceil(SAMPLES_PER_TIMEOUT).max(1) as u32;
         let file = tokio::task::spawn_blocking(move || wav::pcm(&sound::resample(&samples, RATE, UPLOAD_RATE), UPLOAD_RATE)).await;
+        let language = if language == Language::Zh { "zh" } else { "en" };
+        self.transcribe_file("wav", file.unwrap_or_default(), Some(language), timeout).await
+    }
+
+    /// Without a language, the service detects it.
+    async fn transcribe_file(
+        &self,
+        extension: &str,
+        file: Vec<u8>,
+        language: Option<&str>,
+        timeout: Duration,
+    ) -> Result<String, String> {
         let boundary = format!("{:032x}", crate::log::fresh());
         let part = |name: &str| format!("--{boundary}\r\nContent-Disposition: form-data; name=\"{name}\"");
-        let fields = [
-            ("model", self.settings.transcription_model.as_str()),
-            ("language", if language == Language::Zh { "zh" } else { "en" }),
-        ];
-        let mut body: String = fields.iter().map(|(name, value)| format!("{}\r\n\r\n{value}\r\n", part(name))).collect();
-        body += &format!("{}; filename=\"speech.wav\"\r\nContent-Type: audio/wav\r\n\r\n", part("file"));
-        let body = [body.into_bytes(), file.unwrap_or_default(), format!("\r\n--{boundary}--\r\n").into_bytes()].concat();
+        let fields = [("model", Some(self.settings.transcription_model.as_str())), ("language", language)];
+        let mut body: String =
+            fields.iter().filter_map(|(name, value)| Some(format!("{}\r\n\r\n{}\r\n", part(name), (*value)?))).collect();
+        body += &format!("{}; filename=\"speech.{extension}\"\r\nContent-Type: audio/{extension}\r\n\r\n", part("file"));
+        let body = [body.into_bytes(), file, format!("\r\n--{boundary}--\r\n").into_bytes()].concat();
         let answer = self
             .post(&self.settings.url, "transcriptions", &format!("multipart/form-data; boundary={boundary}"), body, timeout)
             .await?;
@@ -109,9 +123,39 @@ impl Speech {
     }
 }
 
+/// Transcribes audio files of a media type with a line's service. None unless it has one that is meant for voice messages.
+pub fn speech_to_text(line: &Config) -> Option<SpeechToText> {
+    let speech = Arc::new(Speech::of(line).filter(|speech| speech.settings.transcribe_messages)?);
+    Some(Box::new(move |media_type, file| {
+        let speech = Arc::clone(&speech);
+        let extension = extension(media_type);
+        Box::pin(async move { speech.transcribe_file(&extension, file, None, speech.timeout()).await })
+    }))
+}
+
+/// Services tell a file's format by its name. The customer's own name for it is not sent.
+fn extension(media_type: &str) -> String {
+    match media_type.strip_prefix("audio/").map_or("amr", |subtype| subtype.trim_start_matches("x-")) {
+        "mpeg" => "mp3".to_owned(),
+        "opus" => "ogg".to_owned(),
+        other => other.chars().take_while(char::is_ascii_alphanumeric).collect(),
+    }
+}
+
 /// A message as it is spoken: without its label, in sentences, so that the first plays while the next is made.
 pub fn sentences(message: &str) -> Vec<&str> {
     let text = tidegate_answers::dialogue::LABELS.iter().find_map(|label| message.strip_prefix(label)).unwrap_or(message);
     let parts = text.split_inclusive(['\n', '。', '！', '？']).flat_map(|line| line.split_inclusive(". ")).map(str::trim);
     parts.filter(|sentence| sentence.contains(char::is_alphanumeric)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_is_named_as_services_expect_it() {
+        let types = ["audio/amr", "audio/opus", "audio/ogg; codecs=opus", "audio/mpeg", "audio/x-wav", "audio/m4a"];
+        assert_eq!(types.map(extension), ["amr", "ogg", "ogg", "mp3", "wav", "m4a"]);
+    }
 }

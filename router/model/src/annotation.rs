@@ -51,6 +51,9 @@ pub enum Annotation {
     AiUnanswered,
     /// The channel wrote the text of the customer's next message. A JSON object with its `kind` and the provider's `fields`.
     Fact,
+    /// What a speech service heard in a customer's voice message: the number of its item, a tab and the text, which is empty after a
+    /// failure.
+    VoiceTranscript,
 }
 
 impl Annotation {
@@ -73,6 +76,7 @@ impl Annotation {
         Self::AiAnswered,
         Self::AiUnanswered,
         Self::Fact,
+        Self::VoiceTranscript,
     ];
 
     /// The first version of the deciding code that takes this kind. Older nodes cannot read it, so check before logging one.
@@ -85,6 +89,7 @@ impl Annotation {
             Self::Campaign => crate::internal::since::CAMPAIGNS,
             Self::AiAnswered | Self::AiUnanswered => crate::internal::since::AI_TURNS,
             Self::Fact => crate::internal::since::FACTS,
+            Self::VoiceTranscript => crate::internal::since::VOICE_TRANSCRIPTS,
         }
     }
 

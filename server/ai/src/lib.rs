@@ -25,6 +25,7 @@ mod services;
 mod start_form;
 mod trust;
 mod verdicts;
+mod voice_messages;
 
 use agents::Agents;
 use config::AiConfig;
@@ -48,4 +49,5 @@ pub mod internal {
     pub use crate::start_form::FormStarter;
     pub use crate::trust::{AiMode, TrustFile, by_symbol, named, names};
     pub use crate::verdicts::{Verdicts, VerdictsFeature};
+    pub use crate::voice_messages::VoiceMessages;
 }

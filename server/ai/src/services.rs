@@ -1,12 +1,14 @@
 //! Connects an AI agent's seat to its tenant's forms, tools and files.
 
 use super::minds::Current;
+use super::voice_messages::VoiceMessages;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_ai::internal::{Answerer, ArgumentInfo, Note, Services, ToolInfo, ToolOutcome, ToolRequest};
 use tidegate_answers::internal::form::Forms;
+use tidegate_channels::provider::media::whole;
 use tidegate_model::file::{Blobs, FileHash};
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::output::Outcome;
@@ -30,6 +32,7 @@ pub struct NodeServices {
     pub(crate) tools: Arc<Tools>,
     pub(crate) blobs: Arc<dyn Blobs>,
     pub(crate) senders: Arc<dyn Senders>,
+    voice_messages: Arc<VoiceMessages>,
 }
 
 pub(super) struct SeatServices {
@@ -66,10 +69,17 @@ pub(super) async fn log_note(
 
 impl NodeServices {
     /// Those of a node.
-    pub fn new(context: &Context, tools: &Arc<Tools>) -> Self {
+    pub fn new(context: &Context, tools: &Arc<Tools>, voice_messages: &Arc<VoiceMessages>) -> Self {
         let forms = Arc::clone(&context.forms);
         let senders = Arc::clone(&context.senders);
-        Self { cells: context.cells.clone(), forms, senders, tools: Arc::clone(tools), blobs: Arc::clone(&context.blobs) }
+        Self {
+            cells: context.cells.clone(),
+            forms,
+            senders,
+            tools: Arc::clone(tools),
+            blobs: Arc::clone(&context.blobs),
+            voice_messages: Arc::clone(voice_messages),
+        }
     }
 
     /// Returns the number of the note's item, or none if it is refused.
@@ -146,19 +156,13 @@ impl Services for SeatServices {
     }
 
     fn picture(&self, file: FileHash) -> BoxFuture<Option<Vec<u8>>> {
-        let opening = self.node.blobs.open(self.tenant, file);
-        Box::pin(async move {
-            let mut reader = opening.await.ok().filter(|reader| reader.bytes() <= PICTURE_BYTES_MAX as u64)?;
-            let mut content = Vec::new();
-            loop {
-                let part = reader.read().await.ok()?;
-                if part.bytes.is_empty() {
-                    return Some(content);
-                }
-                content.extend(part.bytes);
-                reader = part.reader;
-            }
-        })
+        let blobs = Arc::clone(&self.node.blobs);
+        let tenant = self.tenant;
+        Box::pin(async move { whole(&*blobs, tenant, file, PICTURE_BYTES_MAX as u64).await.ok() })
+    }
+
+    fn transcribes(&self) -> bool {
+        self.node.voice_messages.has_service(self.tenant)
     }
 
     fn log(&self, conversation: ConversationId, note: Note) -> BoxFuture<Option<u32>> {

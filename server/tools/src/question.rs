@@ -172,6 +172,8 @@ mod tests {
         assert_eq!(answer_to(&[QUESTION, (Item::Late { by: Millis(9) }, ""), customer("yes")]), None);
         assert_eq!(answer_to(&[QUESTION, (Item::FromThirdParty, "yes")]), None);
         assert_eq!(answer_to(&[QUESTION, (Item::FileFromCustomer, "yes")]), Some(Answer::Other));
+        let transcript = Item::Annotated { kind: tidegate_model::annotation::Annotation::VoiceTranscript };
+        assert_eq!(answer_to(&[QUESTION, (transcript, "1\tyes")]), None);
         assert!(question(&[QUESTION, AGENT, customer("yes")]).must_be_repeated());
         let stranger = (Item::Annotated { kind: Annotation::Verified }, r#"{"channel":"sms","account":"shop","id":"ben"}"#);
         assert_eq!(answer_to(&[QUESTION, stranger, customer("yes")]), Some(Answer::Over));

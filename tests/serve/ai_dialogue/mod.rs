@@ -4,6 +4,7 @@ pub(super) mod customer;
 mod facts;
 mod models;
 mod turns;
+mod voice;
 mod waiting;
 
 use super::ai_forms::example_site;

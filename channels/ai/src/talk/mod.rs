@@ -14,6 +14,7 @@ mod summary;
 mod tools;
 mod turns;
 mod visitor;
+mod voice;
 
 use crate::choices::{Chosen, OpenChoices};
 use crate::explain::{Has, asked};
@@ -35,11 +36,12 @@ use tidegate_answers::internal::{Formula, Steering};
 use tidegate_answers::signals::Language;
 use tidegate_model::call::CallEvent;
 use tidegate_model::file::FileHash;
-use tidegate_model::internal::{Fact, FactKind};
+use tidegate_model::internal::{Fact, FactKind, is_voice_message};
 use tidegate_model::output::{HandOverReason, Item, Wake};
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::{ClaimId, Millis, QueueName, SeatId, Timestamp};
 use visitor::Visitor;
+use voice::Transcription;
 
 /// How long before its idle limit an unanswered chat is ended.
 const IDLE_MARGIN: Millis = Millis(5_000);
@@ -202,6 +204,7 @@ pub(crate) struct Talk {
     /// The contact needs attention for something that its customer did not ask: a third party's letter, a bounce, a snooze's end.
     awaits_person: bool,
     visitor: Visitor,
+    transcription: Transcription,
     /// Its own last message of this contact, unless a person has written since.
     answer: u32,
     status: Status,
@@ -283,6 +286,7 @@ impl Talk {
             awaits_call: false,
             awaits_person: false,
             visitor: Visitor::default(),
+            transcription: Transcription::default(),
             answer: 0,
             status: Status::default(),
             logs_turns: false,
@@ -439,7 +443,7 @@ impl Talk {
             Item::FileFromCustomer => {
                 let content = match item.file() {
                     Some(file) if file.media_type.starts_with("image/") => Content::Picture(file.hash),
-                    Some(file) if file.media_type.starts_with("audio/") || file.name.ends_with(".amr") => Content::Voice,
+                    Some(file) if is_voice_message(&file) => Content::Voice,
                     _ => Content::File,
                 };
                 self.heard.push_back(Message {

@@ -132,6 +132,7 @@ impl Talk {
             Annotation::Fact => self.next_fact = serde_json::from_slice(&item.body).ok(),
             Annotation::ToolCall => self.has_tool_calls = true,
             Annotation::AiAnswered | Annotation::AiUnanswered if item.n > self.own => self.read_turn(item),
+            Annotation::VoiceTranscript => self.read_transcript(item),
             Annotation::Picture if item.n > self.own => {
                 let body = body();
                 if let Some((n, text)) = body["of"].as_u64().zip(body["summary"]["en"].as_str()) {

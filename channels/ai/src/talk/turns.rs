@@ -89,7 +89,7 @@ impl Talk {
             Content::Picture(file) if has_services => {
                 return Some(Wants::Job(self.wait(), Job::Describe { file, is_chinese: self.is_chinese() }));
             }
-            Content::Voice if has_services => return Some(Wants::Job(self.wait(), Job::AwaitTranscription)),
+            Content::Voice if has_services => return Some(self.await_transcript(message.n)),
             Content::MayConfirm if has_services => return Some(Wants::Job(self.wait(), Job::Confirmation(message.n))),
             _ if self.progress.form.is_some() => {
                 self.pop();
@@ -252,6 +252,7 @@ impl Talk {
                     self.turn(turn);
                 }
             }
+            Output::NoTranscript => self.miss_transcript(),
             Output::Description(None) => self.heard[0].content = Content::File,
             Output::Description(Some(text)) => {
                 let n = self.heard[0].n;

@@ -13,6 +13,7 @@ use tidegate_history::History;
 use tidegate_http::Problem;
 use tidegate_model::annotation::{self, Annotation, Profile};
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
+use tidegate_model::internal::VoiceTranscript;
 use tidegate_model::output::Item;
 use tidegate_model::port::{PortError, TranscriptItem};
 use tidegate_model::record::built_in_reasons;
@@ -108,7 +109,8 @@ pub(super) struct TranscriptRow {
     #[serde(skip_serializing_if = "Option::is_none")]
     messages: Option<Vec<u32>>,
     /// With `call`: `started`, `dialled`, `answered`, `ended`, `unreachable`, `held`, `resumed`, `recording_started` or `recording_paused`.
-    /// With `other`: `customer_ended_chat`, after which the contact stays open, or `closed_automatically`.
+    /// With `other`: `customer_ended_chat`, after which the contact stays open, `closed_automatically`, or `voice_transcript`,
+    /// whose `text` is what a speech service heard in the voice message `of`. That text is empty after a failure.
     #[serde(skip_serializing_if = "Option::is_none")]
     event: Option<&'static str>,
     /// With `profile`: `name`, `email` and `attributes`, as the customer's page gave them.
@@ -467,6 +469,15 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         Item::Annotated { kind: Annotation::ToolCall } => step(RowKind::ToolCall),
         Item::Annotated { kind: Annotation::Form } => step(RowKind::Form),
         Item::Annotated { kind: Annotation::Picture } => step(RowKind::Picture),
+        Item::Annotated { kind: Annotation::VoiceTranscript } => {
+            let transcript = VoiceTranscript::read(&item.body);
+            TranscriptRow {
+                event: Some("voice_transcript"),
+                of: transcript.map(|transcript| transcript.of()),
+                text: transcript.map(|transcript| transcript.text().to_owned()),
+                ..row(RowKind::Other)
+            }
+        }
         Item::Annotated { kind: Annotation::Campaign } => step(RowKind::Campaign),
         Item::Annotated { kind: Annotation::Video | Annotation::VideoStarted } => step(RowKind::Video),
         Item::Annotated { kind: Annotation::CallRecord } => {

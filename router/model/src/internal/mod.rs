@@ -10,11 +10,13 @@ mod shard;
 pub mod since;
 pub mod size;
 pub mod spreadsheet;
+mod voice_message;
 
 pub use call_record::{CallDirection, CallRecord};
 pub use desk_state::Told;
 pub use fact::{Fact, FactKind};
 pub use shard::ShardId;
+pub use voice_message::{VoiceTranscript, is_voice_message};
 
 /// The bytes of [`Inbound::known_n`](crate::input::Inbound::known_n) in an encoded entry, if it is a customer's.
 pub fn known_n_of(entry: &mut [u8]) -> Option<&mut [u8; 4]> {

@@ -126,3 +126,5 @@ pub const AI_TURNS: u32 = 11;
 pub const HAND_OVER_PROMISES: u32 = 11;
 /// A channel may say what the customer's next message is: a card, a click, a recall or a transcript.
 pub const FACTS: u32 = 11;
+/// Customers' voice messages are transcribed. It changes no decision.
+pub const VOICE_TRANSCRIPTS: u32 = 11;
