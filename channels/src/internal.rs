@@ -1,7 +1,9 @@
 //! What `tidegate-server` needs to run web chat, desks and file transfers as three channels. It may change in any release.
 
 use crate::channel::{Catalogue, Check, Host};
+use crate::provider::Ports;
 use crate::service::Handle;
+use crate::wechat::official::{AccountKind, Official, OfficialConfig};
 use axum::http::HeaderMap;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
@@ -37,6 +39,11 @@ pub use tokio_tungstenite::tungstenite::handshake::derive_accept_key;
 /// The labels of a `Choices` annotation; none if it is erased.
 pub fn choice_labels(item: &TranscriptItem) -> Vec<String> {
     crate::item::member(item, "options").unwrap_or_default()
+}
+
+/// As [`Official::new`], for a mini-program.
+pub fn mini_program(config: OfficialConfig, ports: Ports) -> Arc<Official> {
+    Official::within(config, AccountKind::MiniProgram, ports, tidegate_http::Egress::default(), Arc::default(), |_| false)
 }
 
 /// Has the table hold these names of a tenant, in place of those that it declared before.

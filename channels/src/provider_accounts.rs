@@ -14,6 +14,7 @@ use crate::outbound::{Dispatched, NotStarted, OutboundAttempt, Outreach};
 use crate::provider::campaign::{CampaignSender, Campaigns, CurrentCampaigns};
 use crate::provider::replaceable::Replaceable;
 use crate::provider::{self, Account, BUSY_PAUSE, Handle, Outward, Peers, Ports, Provider};
+use crate::wechat::official::AccountKind;
 use crate::wechat::{self, Bells, Kefu, KefuConfig, Official, OfficialConfig};
 use axum::extract::Request;
 use axum::http::StatusCode;
@@ -38,15 +39,20 @@ pub struct ProviderConfig {
 
 #[derive(Clone, Debug, PartialEq)]
 enum Kind {
-    Official(OfficialConfig),
+    Official(OfficialConfig, AccountKind),
     Kefu(KefuConfig),
     Profile(KitConfig),
 }
 
 impl ProviderConfig {
-    /// An official account or a mini-program.
+    /// An official account.
     pub fn wechat(config: OfficialConfig, egress: Egress) -> Self {
-        Self { kind: Kind::Official(config), egress }
+        Self { kind: Kind::Official(config, AccountKind::OfficialAccount), egress }
+    }
+
+    /// A mini-program.
+    pub fn mini_program(config: OfficialConfig, egress: Egress) -> Self {
+        Self { kind: Kind::Official(config, AccountKind::MiniProgram), egress }
     }
 
     /// A WeCom customer service account.
@@ -67,7 +73,7 @@ impl ProviderConfig {
     /// The hosts that it calls. Those that a provider names later are not among them.
     pub fn hosts(&self) -> Vec<String> {
         match &self.kind {
-            Kind::Official(OfficialConfig { api, .. }) | Kind::Kefu(KefuConfig { api, .. }) => {
+            Kind::Official(OfficialConfig { api, .. }, _) | Kind::Kefu(KefuConfig { api, .. }) => {
                 Vec::from_iter(api.parse::<axum::http::Uri>().ok().and_then(|api| api.host().map(str::to_owned)))
             }
             Kind::Profile(config) => kit::probe::hosts(&config.machine),
@@ -90,7 +96,7 @@ impl ProviderConfig {
     pub fn test(self) -> BoxFuture<Vec<TestStep>> {
         Box::pin(async move {
             match &self.kind {
-                Kind::Official(config) => wechat::probe::official(config, self.egress).await,
+                Kind::Official(config, _) => wechat::probe::official(config, self.egress).await,
                 Kind::Kefu(config) => wechat::probe::kefu(config, self.egress).await,
                 Kind::Profile(config) => kit::probe::test(&config.machine, self.egress).await,
             }
@@ -135,10 +141,11 @@ impl ProviderAccounts {
     fn open(&self, config: &ProviderConfig, ports: &Ports, memory: &Memory) -> Arc<dyn Provider> {
         let (ProviderConfig { kind, egress }, ports, peers) = (config.clone(), ports.clone(), Arc::clone(&memory.peers));
         match kind {
-            Kind::Official(config) => {
+            Kind::Official(config, kind) => {
                 let (host, tenant) = (Arc::clone(&self.host), config.account.tenant);
-                let official = Official::within(config, ports.clone(), egress, peers, move |seat| host.is_ai(tenant, seat));
-                *memory.campaigns.lock() = self.open_campaigns(&official, MessageKind::WeChat, &ports);
+                let official = Official::within(config, kind, ports.clone(), egress, peers, move |seat| host.is_ai(tenant, seat));
+                *memory.campaigns.lock() =
+                    kind.has_templates().then(|| self.open_campaigns(&official, MessageKind::WeChat, &ports)).flatten();
                 official
             }
             Kind::Kefu(config) => Kefu::within(config, ports, self.bells.clone(), egress, peers),

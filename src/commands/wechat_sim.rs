@@ -75,8 +75,10 @@ pub struct WechatSim {
 /// Kinds of accounts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Kind {
-    /// An official account or mini-program.
+    /// An official account.
     Official,
+    /// A mini-program.
+    MiniProgram,
     /// `WeCom`'s customer service (微信客服).
     Kefu,
 }
@@ -114,7 +116,7 @@ pub fn run(args: &WechatSim, lang: Lang) -> Result<(), Failure> {
     });
     let steps = steps.transpose().map_err(Failure::Input)?;
     let config = standin::Config {
-        kind: if args.kind == Kind::Official { standin::Kind::Official } else { standin::Kind::Kefu },
+        kind: if args.kind == Kind::Kefu { standin::Kind::Kefu } else { standin::Kind::Official },
         mode: match args.mode {
             Mode::Plain => standin::Mode::Plain,
             Mode::Compatible => standin::Mode::Compatible,
@@ -130,7 +132,11 @@ pub fn run(args: &WechatSim, lang: Lang) -> Result<(), Failure> {
         tries_apart: std::time::Duration::from_millis(args.tries_apart_ms),
         seed: args.seed,
     };
-    runtime()?.block_on(serve(args, Standin::new(config, system_clock()), steps, lang))
+    let standin = Standin::new(config, system_clock());
+    if args.kind == Kind::MiniProgram {
+        standin.world().play_mini_program();
+    }
+    runtime()?.block_on(serve(args, standin, steps, lang))
 }
 
 fn secrets(args: &WechatSim) -> anyhow::Result<(String, Key)> {

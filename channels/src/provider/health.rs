@@ -37,12 +37,14 @@ pub enum Operation {
     Send,
     /// Fetching messages.
     Poll,
+    /// Taking a new customer's session, where the provider could also give it to its own agents.
+    Claim,
 }
 
 #[derive(Default)]
 struct State {
     /// Errors in a row, by [`Operation`].
-    errors: [u32; 2],
+    errors: [u32; 3],
     last_error: Option<(String, u64)>,
     logged_s: Option<u64>,
 }

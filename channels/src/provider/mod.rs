@@ -14,6 +14,7 @@
 //! [`Outward`] with the router's outbox.
 
 pub(crate) mod campaign;
+pub(crate) mod choices;
 mod deferred;
 pub mod event;
 pub(crate) mod file_link;

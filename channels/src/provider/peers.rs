@@ -9,12 +9,14 @@
 //! [`InboundAct::Address`]: tidegate_model::input::InboundAct::Address
 
 use super::BUSY_PAUSE;
+use super::choices::Tap;
 use super::survey::Survey;
-use crate::verified::VerifiedCustomer;
+use crate::verified::{UNION_ID, VerifiedCustomer};
 use parking_lot::Mutex;
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use tidegate_model::annotation::{Annotation, Profile};
 use tidegate_model::internal::Fact;
 use tidegate_model::output::Item;
 use tidegate_model::port::{Delivery, Ingress, PortError, Promise, PushAnswer, Replies, TranscriptItem, Undelivered};
@@ -25,8 +27,12 @@ pub const PEERS_MAX: usize = 65_536;
 /// Transcript items read at once, and at most, when somebody is looked up.
 const PAGE: u32 = 64;
 const LOOK_BACK: u32 = 4_096;
-/// A verified id is logged again after this long, because retention removes the earlier item.
-const VERIFIED_FOR_S: u64 = 12 * 3_600;
+/// A detail is logged again after this long, because retention removes the earlier item.
+const DETAIL_FOR_S: u64 = 12 * 3_600;
+/// Longest name or attribute of a profile; WeChat's longest is a mini-program's `SessionFrom`.
+const DETAIL_BYTES_MAX: usize = 1_024;
+/// Taps of one customer that are remembered until their events are logged.
+const TAPS_MAX: usize = 8;
 /// A refused callback leaves its fact behind.
 const FACTS_MAX: usize = 16;
 
@@ -44,6 +50,8 @@ impl Allowance {
     pub const ANY: u16 = u16::MAX;
     /// A provider that sets no limit.
     pub const ENDLESS: Self = Self { messages: Self::ANY, within_s: u64::MAX };
+    /// What an act earns that may not be answered.
+    pub(crate) const NONE: Self = Self { messages: 0, within_s: 0 };
 }
 
 /// What a customer did.
@@ -68,7 +76,22 @@ impl Grant {
     }
 }
 
-#[derive(Clone, PartialEq, Eq, Debug)]
+/// The body of an annotation about a customer, and the second from which it is to be logged.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+struct Detail {
+    body: Option<Arc<str>>,
+    due_s: u64,
+}
+
+impl Detail {
+    fn set(&mut self, body: String) {
+        if self.body.as_deref() != Some(&*body) {
+            *self = Self { body: Some(Arc::from(body)), due_s: 0 };
+        }
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 struct Peer {
     address: Arc<str>,
     /// The address stands in the log.
@@ -82,13 +105,38 @@ struct Peer {
     spoke: Grant,
     came: Grant,
     survey: Survey,
-    /// The body of their `Verified` annotation, and the second from which it is to be logged.
-    verified: Option<(Arc<str>, u64)>,
+    union_id: Option<Arc<str>>,
+    verified: Detail,
+    profile: Detail,
+    /// Their latest messages that came from buttons.
+    taps: VecDeque<(EventId, Tap)>,
     /// Of their events that are on their way to the log.
     facts: VecDeque<(EventId, Fact)>,
 }
 
 impl Peer {
+    fn detail(&mut self, kind: Annotation) -> &mut Detail {
+        if kind == Annotation::Verified { &mut self.verified } else { &mut self.profile }
+    }
+
+    fn verify(&mut self, customer: VerifiedCustomer) {
+        self.verified.set(VerifiedCustomer { union_id: self.union_id.as_deref().map(str::to_owned), ..customer }.body());
+    }
+
+    fn describe(&mut self, name: Option<&str>, attributes: &[(&str, &str)]) {
+        let line = |text: &str| text[..text.floor_char_boundary(DETAIL_BYTES_MAX)].replace(char::is_control, " ").trim().to_owned();
+        let known = self.profile.body.as_deref().map(Profile::read).unwrap_or_default();
+        let mut profile = known.clone();
+        if let Some(name) = name {
+            profile.name = line(name);
+        }
+        profile.attributes.extend(attributes.iter().map(|(key, value)| ((*key).to_owned(), line(value))));
+        profile.attributes.retain(|_, value| !value.is_empty());
+        if profile != known {
+            self.profile.set(profile.text());
+        }
+    }
+
     fn replies(&self, now_s: u64) -> Replies {
         let open = [self.spoke, self.came].into_iter().filter(|grant| grant.is_open(now_s));
         let (left, until_s) = open.fold((0, 0), |(left, until), grant| (grant.left.saturating_add(left), grant.until_s.max(until)));
@@ -129,18 +177,7 @@ impl Peers {
     pub fn heard(&self, conversation: ConversationId, address: &str, did: Did, allowance: Allowance, at_s: u64) {
         let mut table = self.table.lock();
         let known = table.peers.get(&conversation).cloned();
-        let mut peer = known.unwrap_or_else(|| Peer {
-            address: Arc::from(address),
-            is_logged: false,
-            is_known: false,
-            newest_s: 0,
-            is_recalled: false,
-            spoke: Grant::default(),
-            came: Grant::default(),
-            survey: Survey::default(),
-            verified: None,
-            facts: VecDeque::new(),
-        });
+        let mut peer = known.unwrap_or_else(|| Peer { address: Arc::from(address), ..Peer::default() });
         if *peer.address != *address {
             (peer.address, peer.is_logged, peer.is_known) = (Arc::from(address), false, false);
         }
@@ -168,32 +205,56 @@ impl Peers {
 
     /// The provider vouches for the id of a customer who was just heard.
     pub(crate) fn verify(&self, conversation: ConversationId, customer: &VerifiedCustomer) {
-        let body = customer.body();
+        self.change(conversation, |peer| peer.verify(customer.clone()));
+    }
+
+    /// The provider has given a customer's UnionID.
+    pub(super) fn set_union_id(&self, conversation: ConversationId, union_id: &str) {
         self.change(conversation, |peer| {
-            if peer.verified.as_ref().is_none_or(|(known, _)| **known != *body) {
-                peer.verified = Some((Arc::from(body), 0));
+            peer.union_id = Some(Arc::from(union_id));
+            peer.describe(None, &[(UNION_ID, union_id)]);
+            if let Some(customer) = peer.verified.body.as_deref().and_then(|body| serde_json::from_str(body).ok()) {
+                peer.verify(customer);
             }
         });
     }
 
-    /// The body of a `Verified` annotation that is due.
-    pub(super) fn verified_due(&self, conversation: ConversationId, now_s: u64) -> Option<Arc<str>> {
-        let (body, due_s) = self.change(conversation, |peer| peer.verified.clone())??;
-        (due_s <= now_s).then_some(body)
+    /// Changes a customer's profile, which is logged with their next message. An empty value removes its attribute.
+    pub(crate) fn describe(&self, conversation: ConversationId, name: Option<&str>, attributes: &[(&str, &str)]) {
+        self.change(conversation, |peer| peer.describe(name, attributes));
     }
 
-    pub(super) fn verified_logged(&self, conversation: ConversationId, body: &str, now_s: u64) {
+    /// The body of a `Verified` or `Profile` annotation that is due.
+    pub(super) fn detail_due(&self, conversation: ConversationId, kind: Annotation, now_s: u64) -> Option<Arc<str>> {
         self.change(conversation, |peer| {
-            if let Some((known, due_s)) = &mut peer.verified
-                && **known == *body
-            {
-                *due_s = now_s.saturating_add(VERIFIED_FOR_S);
+            let detail = peer.detail(kind);
+            detail.body.clone().filter(|_| detail.due_s <= now_s)
+        })?
+    }
+
+    pub(super) fn detail_logged(&self, conversation: ConversationId, kind: Annotation, body: &str, now_s: u64) {
+        self.change(conversation, |peer| {
+            let detail = peer.detail(kind);
+            if detail.body.as_deref() == Some(body) {
+                detail.due_s = now_s.saturating_add(DETAIL_FOR_S);
             }
         });
+    }
+
+    /// The text of this event, from a customer who was just heard, comes from a button.
+    pub(crate) fn tapped(&self, conversation: ConversationId, event: EventId, tap: Tap) {
+        self.change(conversation, |peer| {
+            peer.taps.truncate(TAPS_MAX - 1);
+            peer.taps.push_front((event, tap));
+        });
+    }
+
+    pub(super) fn tap(&self, conversation: ConversationId, event: EventId) -> Option<Tap> {
+        self.change(conversation, |peer| peer.taps.iter().find(|(own, _)| *own == event).map(|(_, tap)| *tap))?
     }
 
     /// Says what an event of a customer who was just heard is. [`super::Event`] is released, and cannot carry that.
-    pub(crate) fn describe(&self, conversation: ConversationId, event: EventId, fact: Fact) {
+    pub(crate) fn set_fact(&self, conversation: ConversationId, event: EventId, fact: Fact) {
         self.change(conversation, |peer| {
             peer.facts.truncate(FACTS_MAX - 1);
             peer.facts.push_front((event, fact));
@@ -287,18 +348,7 @@ impl Peers {
             }
             return Ok(Arc::clone(&peer.address));
         }
-        let peer = Peer {
-            address: Arc::clone(&address),
-            is_logged: true,
-            is_known: false,
-            newest_s: 0,
-            is_recalled: true,
-            spoke,
-            came: Grant::default(),
-            survey: Survey::default(),
-            verified: None,
-            facts: VecDeque::new(),
-        };
+        let peer = Peer { address: Arc::clone(&address), is_logged: true, is_recalled: true, spoke, ..Peer::default() };
         table.insert(delivery.conversation, peer);
         Ok(address)
     }

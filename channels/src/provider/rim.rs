@@ -8,6 +8,7 @@
 //! signatures and formats.
 
 use super::campaign::CurrentCampaigns;
+use super::choices::{self, Tap};
 use super::event::{bodies, following};
 use super::media::CopyError;
 use super::survey::Survey;
@@ -25,7 +26,7 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
-use tidegate_model::annotation::Annotation;
+use tidegate_model::annotation::{Annotation, Profile};
 use tidegate_model::identity::{Evidence, Witness};
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::port::{Egress, FileFacts, PortError, Watch};
@@ -52,6 +53,7 @@ const FILE_STEP: u32 = u32::MAX - 1;
 const IDENTITY_STEP: u32 = u32::MAX - 2;
 const VERIFIED_STEP: u32 = u32::MAX - 3;
 const FACT_STEP: u32 = u32::MAX - 4;
+const PROFILE_STEP: u32 = u32::MAX - 16;
 /// What a customer says waits no longer than this for the provider's word of who he is: known in time, he meets the agent whom he has
 /// on another channel.
 const IDENTITY_TIME: Duration = Duration::from_millis(500);
@@ -338,15 +340,20 @@ async fn take(shared: &Arc<Shared>, provider: &Arc<dyn Provider>, event: Event, 
         }
         provider.peers().logged(event.conversation, &address);
     }
-    if event.said.is_there() && !log_verified(&shared.ports, &**provider, &event, until).await {
-        return false;
-    }
     if provider.tells_union_ids() && event.said.is_there() {
         identify(shared, provider, &event).await;
     }
+    if event.said.is_there() && !log_details(&shared.ports, &**provider, &event, event.event, until).await {
+        return false;
+    }
     // The log has words and files as they came; whoever shows them knows by this where they belong.
     let late_s = if event.at_s == 0 { 0 } else { provider.peers().overtaken_s(event.conversation, event.at_s) };
+    let tap = provider.peers().tap(event.conversation, event.event);
     let done = match &event.said {
+        Said::Text(text) if let Some(tap) = tap => {
+            provider.peers().survey(event.conversation, Survey::close);
+            commit_tap(&shared.ports, account, &event, tap, text, until).await
+        }
         Said::Media { key, instead } => {
             provider.peers().survey(event.conversation, Survey::close);
             // However many slow files a callback has, a third of its time is left to log their placeholders.
@@ -400,23 +407,33 @@ async fn take(shared: &Arc<Shared>, provider: &Arc<dyn Provider>, event: Event, 
     done
 }
 
-/// Logs the id that the provider vouches for, if that is due and every node can read it. False if the log did not take it.
-async fn log_verified(ports: &Ports, provider: &dyn Provider, event: &Event, until: Instant) -> bool {
-    let (account, peers, now_s) = (provider.account(), provider.peers(), (ports.clock)());
-    let Some(body) = peers.verified_due(event.conversation, now_s) else { return true };
-    if !peers.logs_verified.load(Ordering::Relaxed) {
-        let version = timeout(IDENTITY_TIME, ports.ingress.logic_version(account.tenant)).await;
-        if !matches!(version, Ok(Ok(version)) if version >= Annotation::Verified.since()) {
-            return true;
+/// Logs the id that the provider vouches for and the customer's profile, if they are due and every node can read them. Their events
+/// follow from `cause`. False if the log did not take one.
+async fn log_details(ports: &Ports, provider: &dyn Provider, event: &Event, cause: EventId, until: Instant) -> bool {
+    let account = provider.account();
+    let peers = provider.peers();
+    let now_s = (ports.clock)();
+    for (kind, step) in [(Annotation::Verified, VERIFIED_STEP), (Annotation::Profile, PROFILE_STEP)] {
+        let Some(body) = peers.detail_due(event.conversation, kind, now_s) else { continue };
+        if !peers.logs_verified.load(Ordering::Relaxed) {
+            let version = timeout(IDENTITY_TIME, ports.ingress.logic_version(account.tenant)).await;
+            if !matches!(version, Ok(Ok(version)) if version >= Annotation::Verified.since()) {
+                return true;
+            }
+            peers.logs_verified.store(true, Ordering::Relaxed);
         }
-        peers.logs_verified.store(true, Ordering::Relaxed);
+        if kind == Annotation::Profile
+            && let Some(name) = Some(Profile::read(&body).name).filter(|name| !name.is_empty())
+        {
+            ports.ingress.introduce(account.tenant, event.conversation, &name);
+        }
+        if !submit(ports, account, event, following(cause, step), InboundAct::Annotate { kind, body: body.as_bytes() }, until).await
+        {
+            return false;
+        }
+        peers.detail_logged(event.conversation, kind, &body, now_s);
     }
-    let act = InboundAct::Annotate { kind: Annotation::Verified, body: body.as_bytes() };
-    let is_logged = submit(ports, account, event, following(event.event, VERIFIED_STEP), act, until).await;
-    if is_logged {
-        peers.verified_logged(event.conversation, &body, now_s);
-    }
-    is_logged
+    true
 }
 
 /// Logs what a text stands for, if the provider has said so and every node can read it. False if the log did not take it.
@@ -440,11 +457,17 @@ async fn identify(shared: &Arc<Shared>, provider: &Arc<dyn Provider>, event: &Ev
     let asked = tokio::spawn(async move {
         let _place = place;
         let Ok(union_id) = provider.union_id(address).await else { return };
-        if let Some(union_id) = union_id.filter(|id| !id.is_empty()) {
+        let union_id = union_id.filter(|id| !id.is_empty());
+        let until = Instant::now() + provider.patience();
+        if let Some(union_id) = &union_id {
+            provider.peers().set_union_id(event.conversation, union_id);
+        }
+        // After a slow answer, the message has been logged with less. A detail that fails here is due with the next one.
+        log_details(&shared.ports, &*provider, &event, following(event.event, IDENTITY_STEP), until).await;
+        if let Some(union_id) = union_id {
             let account = provider.account();
             let identity = crate::ids::identity(account.tenant, Evidence::UnionId, &union_id);
             let act = InboundAct::Prove { identity, by: Evidence::UnionId, witness: Witness::Channel };
-            let until = Instant::now() + provider.patience();
             if !submit(&shared.ports, account, &event, following(event.event, IDENTITY_STEP), act, until).await {
                 return;
             }
@@ -510,6 +533,21 @@ async fn commit(ports: &Ports, account: &Account, event: &Event, text: &str, lat
         }
     }
     true
+}
+
+/// Logs a tap as the reply to its own question, in the words of its label, so that it can answer no other.
+async fn commit_tap(ports: &Ports, account: &Account, event: &Event, tap: Tap, text: &str, until: Instant) -> bool {
+    match ports.ingress.logic_version(account.tenant).await {
+        Ok(version) if version >= Annotation::Choices.since() => {}
+        Ok(_) | Err(PortError::Unknown) => return commit(ports, account, event, text, 0, until).await,
+        Err(_) => return false,
+    }
+    let labels = match choices::labels(&*ports.ingress, account.tenant, event.conversation, tap.n).await {
+        Err(PortError::Busy { .. }) => return false,
+        labels => labels.unwrap_or_default(),
+    };
+    let body = labels.get(tap.index).map_or(text, String::as_str);
+    submit(ports, account, event, event.event, InboundAct::Reply { to: tap.n, body: bodies(body)[0].as_bytes() }, until).await
 }
 
 async fn commit_answers(

@@ -133,7 +133,8 @@ impl Api {
         let query = format!("&type={kind}");
         let url = |token: &str| self.url("/cgi-bin/media/upload", &query, token);
         let answer = self.twice(|token| post_file(&url(token), "media", name, media_type, bytes)).await?;
-        answer["media_id"].as_str().map(str::to_owned).ok_or(ApiError::Unreadable { status: 200 })
+        let id = answer["media_id"].as_str().or(answer["thumb_media_id"].as_str());
+        id.map(str::to_owned).ok_or(ApiError::Unreadable { status: 200 })
     }
 
     /// Opens a file at the platform. Its errors come as JSON where bytes were expected.

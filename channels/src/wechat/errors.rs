@@ -1,6 +1,6 @@
 //! What the platform's codes mean for a message that was to be sent.
 //!
-//! One table for official accounts, mini-programs and WeCom: only 45009 differs between them. A code that is not here is a refusal
+//! One table for official accounts, mini-programs and WeCom: only 45009, 48002 and 48007 differ. A code that is not here is a refusal
 //! without a better word; the log names it. Source: the platform's lists of return codes.
 
 use tidegate_model::port::Undelivered;
@@ -34,8 +34,8 @@ pub const fn meaning(code: i64) -> Meaning {
         40003 | 43004 | 43019 | 48002 => Meaning::Never(Undelivered::Recipient),
         // Media type, id, message type, sizes; empty, too long, with forbidden words.
         40004..=40011 | 44001 | 44004 | 45001 | 45002 | 45007 | 45008 | 87014 => Meaning::Never(Undelivered::Content),
-        // Daily limit; no right; frozen; id, secret, address of the node; no such account of WeCom's customer service.
-        45009 | 48001 | 50001 | 50002 | 40013 | 40125 | 40164 | 60020 | 95000 | 95004 | 95012 => {
+        // Daily limit; no right; frozen; id, secret, address of the node; no such account of WeCom's customer service, or its API is off.
+        45009 | 48001 | 50001 | 50002 | 40013 | 40125 | 40164 | 60020 | 95000 | 95004 | 95012 | 95017 => {
             Meaning::Never(Undelivered::Account)
         }
         95013 | 95016 | 95018 => Meaning::State,
@@ -43,9 +43,14 @@ pub const fn meaning(code: i64) -> Meaning {
     }
 }
 
-/// The meaning of a code at WeCom, where 45009 is a rate limit that soon ends and not a daily quota.
+/// The meaning of a code at WeCom, where 45009 is a rate limit that soon ends and not a daily quota, and 48002 and 48007 are
+/// missing permissions.
 pub(super) const fn wecom_meaning(code: i64) -> Meaning {
-    if code == 45009 { Meaning::Busy } else { meaning(code) }
+    match code {
+        45009 => Meaning::Busy,
+        48002 | 48007 => Meaning::Never(Undelivered::Account),
+        _ => meaning(code),
+    }
 }
 
 /// The token of a doorbell is too old, or none: pull without one.

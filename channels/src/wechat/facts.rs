@@ -2,7 +2,6 @@
 
 use super::fields::Fields;
 use serde_json::Value;
-use std::collections::HashMap;
 use tidegate_model::internal::{Fact, FactKind};
 
 /// Each field is our name and the provider's.
@@ -23,13 +22,8 @@ pub(super) fn of_push(fields: &Fields) -> Option<Fact> {
     Some(read(kind, names, |name| fields.filled(name)))
 }
 
-/// Those in an answer of WeCom's `sync_msg`, by their messages' ids.
-pub(super) fn of_page(answer: &Value) -> HashMap<&str, Fact> {
-    let items = answer["msg_list"].as_array().into_iter().flatten();
-    items.filter_map(|item| Some((item["msgid"].as_str()?, of_item(item)?))).collect()
-}
-
-fn of_item(item: &Value) -> Option<Fact> {
+/// That of an entry in WeCom's `sync_msg`.
+pub(super) fn of_item(item: &Value) -> Option<Fact> {
     let message_type = item["msgtype"].as_str()?;
     let content = &item[message_type];
     let (kind, names): (_, &[_]) = match message_type {

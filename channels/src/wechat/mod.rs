@@ -14,6 +14,7 @@ pub mod errors;
 mod facts;
 pub mod fields;
 pub mod kefu;
+mod menu;
 pub mod official;
 pub(crate) mod probe;
 pub mod push;

@@ -6,13 +6,18 @@
 //! word, fewer after other acts), long texts are cut, and every part costs one. It refuses to know who answers.
 
 mod campaign;
+mod kind;
+
+pub(crate) use kind::AccountKind;
 
 use super::api::{Api, ApiError, Credentials, Download};
 use super::crypto::Key;
 use super::door::{Door, Knock, Mode};
 use super::errors::Meaning;
 use super::fields::Fields;
+use super::menu::{self, Dialect};
 use super::push::{Came, Push, What};
+use crate::provider::choices::Tap;
 use crate::provider::event::{conversation, following, id_in};
 use crate::provider::health::Operation;
 use crate::provider::http::NoAnswer;
@@ -32,10 +37,8 @@ use tidegate_model::{ConversationId, CustomerId, Millis, SeatId};
 
 /// Longest text of one message, in bytes.
 pub const TEXT_BYTES_MAX: usize = 2_048;
-/// Largest picture, voice message and video that the platform takes.
-const IMAGE_BYTES_MAX: u64 = 10 << 20;
-const VOICE_BYTES_MAX: u64 = 2 << 20;
-const VIDEO_BYTES_MAX: u64 = 10 << 20;
+/// A video message needs a thumbnail. The node decodes no video, so each gets this play symbol.
+const VIDEO_COVER: &[u8] = include_bytes!("official/video-cover.jpg");
 
 /// Pause after the platform says that it is called too often.
 const RATE_LIMIT_PAUSE: Millis = Millis(5_000);
@@ -71,7 +74,7 @@ impl OfficialConfig {
     pub const API: &'static str = "https://api.weixin.qq.com";
     /// Answers after a customer's word.
     pub const ANSWERS: Allowance = Allowance { messages: 5, within_s: 48 * 3_600 };
-    /// Answers after a menu entry was pressed, the account followed or its code scanned.
+    /// Answers after an entry of the menu or of a menu message was pressed, the account followed or its code scanned.
     const ACT: Allowance = Allowance { messages: 3, within_s: 60 };
     /// Answers after a mini-program's chat was opened.
     const ENTRY: Allowance = Allowance { messages: 2, within_s: 60 };
@@ -88,6 +91,7 @@ pub struct Official {
 
 struct Inner {
     config: OfficialConfig,
+    kind: AccountKind,
     door: Door,
     peers: Arc<Peers>,
     api: Api,
@@ -104,12 +108,15 @@ impl Official {
 
     /// As [`Self::new`]; replies from these seats carry WeChat's own mark for AI-generated content.
     pub fn with_ai_seats(config: OfficialConfig, ports: Ports, ai_seats: Vec<SeatId>) -> Arc<Self> {
-        Self::within(config, ports, Egress::default(), Arc::default(), move |seat| ai_seats.contains(&seat))
+        Self::within(config, AccountKind::OfficialAccount, ports, Egress::default(), Arc::default(), move |seat| {
+            ai_seats.contains(&seat)
+        })
     }
 
     /// An account that connects only within `egress`, and goes on with these customers.
     pub(crate) fn within(
         config: OfficialConfig,
+        kind: AccountKind,
         ports: Ports,
         egress: Egress,
         peers: Arc<Peers>,
@@ -123,6 +130,7 @@ impl Official {
             is_ai: Box::new(is_ai),
             ports,
             config,
+            kind,
         };
         Arc::new(Self { inner: Arc::new(inner) })
     }
@@ -135,14 +143,16 @@ impl Official {
 
 impl Inner {
     /// What an authentic push means here.
-    fn events(&self, push: Push, file_name: Option<&str>) -> Vec<Event> {
+    fn events(&self, push: Push, fields: &Fields, file_name: Option<&str>) -> Vec<Event> {
         let account = self.config.account.account;
         let thread = conversation(account, &push.from);
+        let button = fields.filled("bizmsgmenuid");
         let (did, allowance) = match &push.what {
+            What::Text(_) if button.is_some() => (Did::Came, OfficialConfig::ACT),
             What::Text(_) | What::Media { .. } => (Did::Spoke, self.config.answers),
             What::Came(Came::Entered) => (Did::Came, OfficialConfig::ENTRY),
             What::Came(Came::Followed) | What::Menu { .. } => (Did::Came, OfficialConfig::ACT),
-            What::Left | What::Nothing => (Did::Came, Allowance { messages: 0, within_s: 0 }),
+            What::Left | What::Nothing => (Did::Came, Allowance::NONE),
         };
         if allowance.messages > 0 {
             self.peers.heard(thread, &push.from, did, allowance, push.at_s);
@@ -151,7 +161,13 @@ impl Inner {
                 self.peers.verify(thread, &VerifiedCustomer::new("wechat", &self.config.account.name, &push.from));
             }
         }
+        if push.what == What::Came(Came::Entered) {
+            self.peers.describe(thread, None, &[("session_from", fields.get("SessionFrom").unwrap_or_default())]);
+        }
         let first = id_in(thread, &push.id);
+        if let Some(tap) = button.and_then(Tap::read) {
+            self.peers.tapped(thread, first, tap);
+        }
         let at_s = push.at_s;
         let event = |event, said| Event { conversation: thread, event, customer: CustomerId::NONE, at_s, name: None, said };
         match push.what {
@@ -190,10 +206,6 @@ macro_rules! provider_methods {
         fn copy(&self, conversation: ConversationId, key: &str) -> BoxFuture<Result<FileFacts, CopyError>> {
             let (inner, key) = (Arc::clone(&self.inner), key.to_owned());
             Box::pin(async move { copy(&inner.api, &inner.ports, &inner.config.account, conversation, &key, $stem).await })
-        }
-
-        fn tells_union_ids(&self) -> bool {
-            self.inner.config.union_ids
         }
 
         fn promise(&self) -> Promise {
@@ -239,11 +251,15 @@ impl Provider for Official {
             *text = label::label(kind) + rest;
         }
         let file_name = fields.filled("Title").filter(|_| fields.filled("MsgType") == Some("file"));
-        let events = self.inner.events(push, file_name);
+        let events = self.inner.events(push, &fields, file_name);
         if let Some((fact, text)) = super::facts::of_push(&fields).zip(events.last()) {
-            self.inner.peers.describe(text.conversation, text.event, fact);
+            self.inner.peers.set_fact(text.conversation, text.event, fact);
         }
         Received::Taken { events, kept: None, answer: done }
+    }
+
+    fn tells_union_ids(&self) -> bool {
+        self.inner.config.union_ids && self.inner.kind.has_user_info()
     }
 
     fn union_id(&self, address: Arc<str>) -> BoxFuture<Result<Option<String>, NoUnionId>> {
@@ -262,7 +278,7 @@ impl Provider for Official {
         let Some(to) = self.inner.peers.address(conversation) else { return };
         let inner = Arc::clone(&self.inner);
         drop(tokio::spawn(async move {
-            let sent = inner.api.post("/cgi-bin/message/custom/typing", &json!({"touser": &*to, "command": "Typing"})).await;
+            let sent = inner.api.post(inner.kind.typing_path(), &json!({"touser": &*to, "command": "Typing"})).await;
             if let Err(error) = sent {
                 tracing::debug!(%error, "could not send the typing indicator");
             }
@@ -280,6 +296,9 @@ impl Inner {
             Err(answer) => return answer,
         };
         let messages = match outbound {
+            Outbound::Text(text) if self.kind.has_menus() => {
+                menu::messages(&*self.ports.ingress, delivery, text, Dialect::Official).await
+            }
             Outbound::Text(text) => texts(text),
             Outbound::File(file) => match self.file(&file).await {
                 Ok(message) => vec![message],
@@ -293,7 +312,7 @@ impl Inner {
             }
             message["touser"] = (&*to).into();
             async move {
-                match self.api.post("/cgi-bin/message/custom/send", &message).await {
+                match menu::post(&self.api, &self.health, "/cgi-bin/message/custom/send", message, delivery).await {
                     Ok(_) => sent(&self.health),
                     Err(error) => answer_of(&self.api, &self.health, &error),
                 }
@@ -304,14 +323,14 @@ impl Inner {
 
     /// Uploads a file and says how it is sent.
     async fn file(&self, file: &FileRef<'_>) -> Result<Value, PushAnswer> {
-        let (kind, bytes_max) = match file.media_type {
-            "image/png" | "image/jpeg" | "image/gif" => ("image", IMAGE_BYTES_MAX),
-            "audio/amr" | "audio/mpeg" => ("voice", VOICE_BYTES_MAX),
-            "video/mp4" => ("video", VIDEO_BYTES_MAX),
-            _ => return Err(PushAnswer::Refused(Undelivered::Content)),
-        };
+        let (kind, bytes_max) = self.kind.media(file.media_type).ok_or(PushAnswer::Refused(Undelivered::Content))?;
         let media_id = upload(&self.api, &self.health, &self.ports, file, kind, bytes_max, &self.config.account).await?;
-        Ok(json!({"msgtype": kind, kind: {"media_id": media_id}}))
+        let mut message = json!({"msgtype": kind, kind: {"media_id": media_id}});
+        if kind == "video" {
+            let cover = self.api.upload("thumb", "cover.jpg", "image/jpeg", VIDEO_COVER).await;
+            message[kind]["thumb_media_id"] = uploaded(&self.api, &self.health, cover)?.into();
+        }
+        Ok(message)
     }
 }
 
@@ -359,7 +378,12 @@ pub(super) async fn upload(
         Err(tidegate_model::port::BlobError::Busy { retry_after }) => return Err(PushAnswer::Later { after: retry_after }),
         Err(_) => return Err(refused),
     };
-    match api.upload(kind, file.name, file.media_type, &bytes).await {
+    uploaded(api, health, api.upload(kind, file.name, file.media_type, &bytes).await)
+}
+
+/// What a failed upload means for its message.
+fn uploaded(api: &Api, health: &Health, answer: Result<String, ApiError>) -> Result<String, PushAnswer> {
+    match answer {
         Ok(media_id) => Ok(media_id),
         Err(ApiError::Call(NoAnswer::Unknown { .. })) => Err(PushAnswer::Later { after: BUSY_PAUSE }),
         Err(error) => Err(answer_of(api, health, &error)),

@@ -49,7 +49,7 @@ async fn find(api: &Api, open_kfid: &str) -> Result<String, String> {
     Err("the company has no account with this open_kfid; copy it from the account's page in WeCom".to_owned())
 }
 
-fn cause(error: &ApiError) -> String {
+pub(super) fn cause(error: &ApiError) -> String {
     let (ApiError::Refused { code, what } | ApiError::Token(TokenError::Refused { code, what })) = error else {
         return error.to_string();
     };
@@ -61,6 +61,7 @@ fn cause(error: &ApiError) -> String {
         89503 | 89506 | 89507 => "the account's administrator must approve this server's IP address in WeChat",
         45009 => "today's quota of calls is used up; try again tomorrow",
         48001 | 48002 | 48007 => "the application has no permission for customer service; grant it in the platform's console",
+        95017 => "the customer service API is switched off; switch it on in WeCom's admin console",
         50002 => "the platform has restricted this account; see its console",
         _ => "the platform refused the request",
     };

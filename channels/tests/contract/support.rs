@@ -9,6 +9,7 @@ use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_model::annotation::Annotation;
 use tidegate_model::call::{CALLS_SINCE, CallEvent, CallView};
 use tidegate_model::input::{FirstOwner, Inbound, InboundAct, SeatAct, SeatInput};
 use tidegate_model::mail::MAIL_SINCE;
@@ -67,6 +68,7 @@ struct State {
     watches: u64,
     busy: u32,
     refuses_admission: bool,
+    takes_annotations: bool,
     /// The node and the account of each call in progress.
     calls: BTreeMap<ConversationId, (NodeId, AccountId)>,
     conversations: BTreeMap<ConversationId, Conversation>,
@@ -130,6 +132,11 @@ impl Reference {
     /// Whether admission control refuses customers from now on.
     pub fn refuse_admission(&self, refuses: bool) {
         self.state.lock().refuses_admission = refuses;
+    }
+
+    /// Runs a version that takes verified ids, choices and replies to them.
+    pub fn take_annotations(&self) {
+        self.state.lock().takes_annotations = true;
     }
 
     pub fn is_busy(&self) -> bool {
@@ -412,6 +419,13 @@ impl State {
                 let n = self.item(id, Item::FromCustomer, body);
                 Outcome::Done { contact: self.conversations[&id].contact, n }
             }
+            InboundAct::Reply { to, body } if self.takes_annotations => {
+                self.item(id, Item::InReplyTo { n: to }, b"");
+                Outcome::Done { contact: ContactId::NONE, n: self.item(id, Item::FromCustomer, body) }
+            }
+            InboundAct::Annotate { kind, body } if self.takes_annotations => {
+                Outcome::Done { contact: ContactId::NONE, n: self.item(id, Item::Annotated { kind }, body) }
+            }
             InboundAct::Mail { mail, .. } => {
                 if self.owner(id) == Owner::None {
                     self.begin(id, FirstOwner::Queue);
@@ -624,7 +638,8 @@ impl Ingress for Reference {
     }
 
     fn logic_version(&self, _: TenantId) -> BoxFuture<Result<u32, PortError>> {
-        Box::pin(async { Ok(MAIL_SINCE.max(CALLS_SINCE)) })
+        let version = if self.state.lock().takes_annotations { Annotation::Choices.since() } else { MAIL_SINCE.max(CALLS_SINCE) };
+        Box::pin(async move { Ok(version) })
     }
 
     fn transcript(

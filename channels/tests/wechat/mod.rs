@@ -10,6 +10,8 @@ mod cases;
 mod foreign;
 mod identity;
 mod kefu;
+mod kinds;
+mod menus;
 mod official;
 mod support;
 

@@ -78,7 +78,7 @@ async fn an_agents_typing_is_shown_on_the_phone() {
 
 #[tokio::test]
 async fn who_opens_a_mini_programs_chat_may_be_told_two_things_within_a_minute() {
-    let stand = Stand::official(|_| {}).await;
+    let stand = Stand::mini_program(|_| {}).await;
     for who in ["o1", "o2"] {
         assert!(stand.platform.act(who, "user_enter_tempsession", "").await);
     }

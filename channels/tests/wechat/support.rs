@@ -11,7 +11,7 @@ use tidegate_channels::provider::{Ports, Provider, event};
 use tidegate_channels::wechat::standin::{Kind, Standin};
 use tidegate_channels::wechat::{Bells, Kefu, KefuConfig, Official, OfficialConfig};
 use tidegate_model::output::Item;
-use tidegate_model::port::{Delivery, PushAnswer};
+use tidegate_model::port::{Delivery, PushAnswer, TranscriptItem};
 use tidegate_model::{ConversationId, SeatId};
 
 pub struct Stand<P> {
@@ -36,6 +36,17 @@ impl Stand<Official> {
             Official::new(config, ports)
         })
         .await
+    }
+
+    pub async fn mini_program(change: impl FnOnce(&mut OfficialConfig)) -> Self {
+        let stand = Self::on(Kind::Official, |api, ports| {
+            let mut config = official(api);
+            change(&mut config);
+            tidegate_channels::internal::mini_program(config, ports)
+        })
+        .await;
+        stand.platform.world().play_mini_program();
+        stand
     }
 }
 
@@ -87,6 +98,10 @@ impl<P: Provider> Stand<P> {
 
     pub fn conversation(&self, peer: &str) -> ConversationId {
         event::conversation(ACCOUNT, peer)
+    }
+
+    pub fn items(&self, peer: &str) -> Vec<TranscriptItem> {
+        self.port.items().into_iter().filter(|(id, _)| *id == self.conversation(peer)).map(|(_, item)| item).collect()
     }
 
     pub async fn answer(&self, peer: &str, text: &str) -> PushAnswer {

@@ -46,6 +46,8 @@ export interface Item {
   profile?: Profile;
   task?: { reference: string | null; attributes: Record<string, unknown>; campaign?: unknown };
   tags?: string[];
+  /** What the next message of the customer is, if it begins with `start`. */
+  fact?: { kind: string; start: string };
   /** What happened in an AI agent's step. */
   summary?: { en: string; zh: string };
   /** The labels of the choices with which the next agent's message ends. */

@@ -127,3 +127,9 @@ test.each([
   expect([1, 2, 3].map((n) => texts(`[data-n='${n}'] [data-transcript]`))).toEqual([[marked], [failed], []]);
   expect([all("[data-n]").length, all("[data-match]").map((one) => one.dataset.n)]).toEqual([3, ["1"]]);
 });
+
+test("WeChat's own transcript is marked, and the customer's next words are not", () => {
+  language.value = "en";
+  const { texts } = show(numbered({ kind: "other", text: undefined, fact: { kind: "transcript", start: "Where" } }, { text: "Where is it?" }, { text: "Where?" }));
+  expect([2, 3].map((n) => texts(`[data-n='${n}'] [data-transcript]`))).toEqual([["Automatic transcript, which may contain errors"], []]);
+});

@@ -70,6 +70,17 @@ function handoverNotes(items: Item[]): Set<number> {
   return notes;
 }
 
+/** The keys of the customer's messages that the provider wrote down from a voice message. */
+function providersTranscripts(items: Item[]): Set<string> {
+  const keys = new Set<string>();
+  let fact: Item["fact"];
+  for (const item of items) {
+    if (item.kind === "customer" && fact?.kind === "transcript" && item.text?.startsWith(fact.start)) keys.add(keyOf(item));
+    fact = item.fact ?? (item.kind === "customer" ? undefined : fact);
+  }
+  return keys;
+}
+
 /** A speech service's words. They are never shown as something that the customer wrote. */
 function VoiceTranscript({ text }: { text?: string }): VNode {
   if (!text) return <small class="transcript-status" data-transcript>{t("voice-untranscribed")}</small>;
@@ -81,6 +92,7 @@ function entriesOf(props: StaffItemsProps): Entry[] {
   const customer = props.customer || visibleName(items.findLast((item) => item.kind === "profile")?.profile?.name);
   const [states, handovers] = [deliveries(items), handoverNotes(items)];
   const spoken = new Map(items.flatMap((item) => (item.kind === "voice_transcript" && item.of ? [[keyOf({ ...item, n: item.of }), item] as const] : [])));
+  const recognised = providersTranscripts(items);
   const evidence = new Set(items.flatMap((item) => item.messages ?? []));
   const agent = ({ ai, seat, at }: Item): string => (ai ? shared("ai") : seat ? agentName(seat, at) : shared("agent"));
 
@@ -123,7 +135,7 @@ function entriesOf(props: StaffItemsProps): Entry[] {
       item: kind === "mail" && item.file ? { ...item, file: { ...item.file, name: t("original-mail") } } : item,
       text,
       isMarkdown,
-      extra: transcript && <VoiceTranscript text={transcript.text} />,
+      extra: recognised.has(keyOf(item)) ? <small class="transcript-status" data-transcript>{t("voice-transcript")}</small> : transcript && <VoiceTranscript text={transcript.text} />,
       author,
       isOutgoing,
       isNote,

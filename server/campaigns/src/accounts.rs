@@ -56,6 +56,7 @@ impl Account {
             Some(MessageKind::Email) => Channel::Email,
             Some(MessageKind::Sms) => Channel::Sms,
             Some(MessageKind::WhatsApp) => Channel::Whatsapp,
+            Some(MessageKind::WeChat) if settings["mini_program"] == true => return None,
             Some(MessageKind::WeChat) => Channel::Wechat,
             None if section == Voice::SECTION => Channel::Voice,
             None => return None,

@@ -32,7 +32,7 @@ pub(super) enum Purpose {
     Write,
 }
 
-/// What the node vouches for. No model and no customer writes any of it.
+/// What the node vouches for. No model and no customer writes any of it, except the customer's `unverified`.
 #[derive(Serialize)]
 pub(super) struct Context<'a> {
     pub(super) purpose: Purpose,

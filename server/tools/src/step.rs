@@ -2,8 +2,9 @@
 
 use super::row::{ToolCallReason as Reason, ToolCallState as State};
 use super::text::{Language, ToolText, Values};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Map, Value};
+use std::collections::BTreeMap;
 use tidegate_channels::internal::VerifiedCustomer;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::output::Item;
@@ -22,7 +23,7 @@ pub(super) struct Step {
     /// The agent who started it, or the supervisor who decided.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) by: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none", serialize_with = "without_unverified")]
     pub(super) customer: Option<VerifiedCustomer>,
     #[serde(skip_serializing_if = "Map::is_empty")]
     pub(super) arguments: Map<String, Value>,
@@ -102,6 +103,12 @@ impl Step {
     }
 }
 
+/// What the customer can choose is not recorded: a step has no room for it, and a write must not depend on it.
+#[expect(clippy::ref_option, reason = "serde passes the field by reference")]
+fn without_unverified<S: Serializer>(customer: &Option<VerifiedCustomer>, serializer: S) -> Result<S::Ok, S::Error> {
+    customer.clone().map(|customer| VerifiedCustomer { unverified: BTreeMap::new(), ..customer }).serialize(serializer)
+}
+
 /// The buttons of a question: yes, then no. "Cancel" would be ambiguous when an order is to be cancelled.
 pub(super) fn buttons(language: Language) -> [&'static str; 2] {
     language.pick(["Confirm", "No"], ["确认", "不用了"])
@@ -115,4 +122,18 @@ pub(super) fn steps(items: &[TranscriptItem]) -> impl DoubleEndedIterator<Item =
 /// The message that tells the customer of the step with this number.
 pub(super) fn message_of(items: &[TranscriptItem], step_n: u32) -> Option<&TranscriptItem> {
     items.iter().find(|item| matches!(item.item, Item::Explained { of, .. } if of == step_n))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_step_keeps_the_union_id_and_nothing_unverified() {
+        let vouched = json!({ "channel": "wecom", "account": "shop", "id": "wm1", "union_id": "u1" });
+        let mut customer: VerifiedCustomer = serde_json::from_value(vouched.clone()).expect("a customer");
+        customer.unverified.insert("scene_param".into(), "order=A1001".into());
+        assert_eq!(json!(Step { customer: Some(customer), ..Step::default() })["customer"], vouched);
+    }
 }

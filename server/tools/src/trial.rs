@@ -47,7 +47,8 @@ async fn then_call(tool: &Arc<Tool>, step: Result<String, String>) -> Result<Str
     }
     let arguments: Map<_, _> = tool.settings.argument.iter().map(|one| (one.name.clone(), sample(one))).collect();
     // No real customer has this channel, so nobody's data comes back.
-    let customer = VerifiedCustomer { channel: "test".into(), account: "test".into(), id: "tidegate-test".into() };
+    let customer =
+        VerifiedCustomer { channel: "test".into(), account: "test".into(), id: "tidegate-test".into(), ..Default::default() };
     let context = Context {
         purpose: if tool.is_write() { Purpose::Quote } else { Purpose::Read },
         tenant: 0,

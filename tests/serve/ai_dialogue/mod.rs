@@ -6,6 +6,7 @@ mod models;
 mod turns;
 mod voice;
 mod waiting;
+mod wechat;
 
 use super::ai_forms::example_site;
 use super::configured::Site;

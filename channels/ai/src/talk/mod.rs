@@ -6,6 +6,7 @@
 
 mod forms;
 mod language;
+mod message;
 mod progress;
 mod smalltalk;
 mod speech;
@@ -24,6 +25,7 @@ use crate::machine::AiAgent;
 use crate::mind::{BEFORE_MAX, Line, Modes, Question, Speaker};
 use crate::services::{Note, Services};
 use language::ReplyLanguage;
+use message::{Content, Message};
 use progress::{Checkpoint, Progress};
 pub(crate) use progress::{LastProgress, Route};
 use speech::without_label;
@@ -35,7 +37,6 @@ use tidegate_answers::internal::form::{Event, after_marker};
 use tidegate_answers::internal::{Formula, Steering};
 use tidegate_answers::signals::Language;
 use tidegate_model::call::CallEvent;
-use tidegate_model::file::FileHash;
 use tidegate_model::internal::{Fact, FactKind, is_voice_message};
 use tidegate_model::output::{HandOverReason, Item, Wake};
 use tidegate_model::port::TranscriptItem;
@@ -52,74 +53,9 @@ const MAIL_SILENCE: Millis = Millis(86_400_000);
 /// What channels write in place of a file that they could not fetch, and of an e-mail that has only attachments.
 const FILE_PLACEHOLDERS: [&str; 4] = ["[图片 image]", "[文件 file]", "[视频 video]", "[语音 voice]"];
 const ATTACHMENT: &str = "[附件 attachment]";
-/// Begins what a channel writes for a click on the account's own menu.
-const MENU_CLICK: &str = "[菜单 menu]";
-/// Begins the new text of a message that the customer has edited.
-const EDITED: &str = "[已编辑 edited]";
 
 /// Begins the lines at the end of a provider's message that repeat an earlier one.
 const QUOTE: &str = "\n[引用 quote] ";
-
-/// A customer's message that has no reply yet.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Message {
-    n: u32,
-    /// The customer's own words, or a picture's description.
-    text: String,
-    content: Content,
-    chosen: Option<Chosen>,
-    /// It is a letter whose words cannot be told from its greeting and signature.
-    is_unclear: bool,
-    fact: Option<Fact>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Content {
-    Text,
-    /// A text that the server may take as the answer to a write's question.
-    MayConfirm,
-    /// Not described yet.
-    Picture(FileHash),
-    Description,
-    /// Its transcription may follow, and then replaces it.
-    Voice,
-    /// One that the AI agent cannot read.
-    File,
-}
-
-impl Message {
-    /// Whether its words are a button's, and so say nothing of the customer's mood or wishes.
-    const fn is_label(&self) -> bool {
-        matches!(self.chosen, Some(Chosen::Exactly(..) | Chosen::Stale))
-    }
-
-    /// Whether it is a channel's words for a card, a sticker, a location or a recall. Some channels and older logs have only a marker.
-    fn is_card(&self) -> bool {
-        match &self.fact {
-            Some(fact) => !matches!(fact.kind(), FactKind::Menu | FactKind::Transcript),
-            None => after_marker(&self.text).is_some() && !self.is_menu_click() && !self.text.starts_with(EDITED),
-        }
-    }
-
-    fn is_menu_click(&self) -> bool {
-        self.fact.as_ref().map_or_else(|| self.text.starts_with(MENU_CLICK), |fact| fact.kind() == FactKind::Menu)
-    }
-
-    /// What it gives for an argument of a tool. Of a card, that is only an order's number or an address, and never a price or a model.
-    fn argument(&self, is_code: bool) -> Option<&str> {
-        match &self.fact {
-            Some(fact) if self.is_card() => {
-                fact.field("order_id").filter(|_| is_code).or_else(|| fact.field("address").filter(|_| !is_code))
-            }
-            _ => Some(self.answer()),
-        }
-    }
-
-    /// The label that it picks, or else its text.
-    fn answer(&self) -> &str {
-        if let Some(Chosen::Exactly(choices, at)) = &self.chosen { &choices.options[*at] } else { &self.text }
-    }
-}
 
 /// Something that the seat has decided to do in a conversation.
 #[derive(Clone, Debug, PartialEq, Eq)]

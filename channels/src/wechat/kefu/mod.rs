@@ -17,7 +17,10 @@ use super::api::{Api, ApiError, Credentials};
 use super::crypto::Key;
 use super::door::{Door, Knock, Mode};
 use super::errors::{BAD_DOORBELL, Meaning, meaning};
-use super::official::{answer_of, copy, provider_methods, sent, texts, union_id_of, upload};
+use super::menu::{self, Dialect};
+use super::official::{answer_of, copy, provider_methods, sent, union_id_of, upload};
+use super::probe::cause;
+use crate::provider::choices::Tap;
 use crate::provider::event::{conversation, id, id_in};
 use crate::provider::health::Operation;
 use crate::provider::label::RECALLED;
@@ -37,7 +40,6 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 use tidegate_http::Egress;
-use tidegate_model::internal::Fact;
 use tidegate_model::port::{BoxFuture, Delivery, FileFacts, PortError, Promise, PushAnswer, Undelivered};
 use tidegate_model::{ConversationId, CustomerId, TenantId};
 use tokio::sync::{Notify, OnceCell};
@@ -64,6 +66,11 @@ const HISTORY_AFTER_S: u64 = 600;
 const BEEN_MAX: usize = 64;
 /// Largest file that the platform takes.
 const FILE_BYTES_MAX: u64 = 20 << 20;
+
+/// Why a customer's message has made no contact.
+const POOLED: &str = "a customer waits in WeCom's own queue (service_state 2), so no contact was made; \
+                      answer them in WeCom, and let this application manage the account's sessions";
+const ASSIGNED: &str = "an agent in WeCom has a new customer (service_state 3), so no contact was made";
 
 /// What an account of WeCom's customer service is configured with.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -279,11 +286,23 @@ impl Provider for Kefu {
         Received::Taken { events: Vec::new(), kept: Some(kept), answer }
     }
 
+    fn tells_union_ids(&self) -> bool {
+        self.inner.config.union_ids
+    }
+
     fn union_id(&self, address: Arc<str>) -> BoxFuture<Result<Option<String>, NoUnionId>> {
         let inner = Arc::clone(&self.inner);
         Box::pin(async move {
-            let asked = json!({"external_userid_list": [&*address]});
+            let asked = json!({"external_userid_list": [&*address], "need_enter_session_context": 1});
             let answer = inner.api.post("/cgi-bin/kf/customer/batchget", &asked).await;
+            if let Ok(answer) = &answer {
+                let customer = &answer["customer_list"][0];
+                let thread = conversation(inner.config.account.account, &address);
+                inner.peers.describe(thread, customer["nickname"].as_str(), &[]);
+                if let Some(context) = customer.get("enter_session_context") {
+                    inner.peers.describe(thread, None, &scene(context));
+                }
+            }
             union_id_of(&inner.api, answer, &inner.config.account.name, |answer| answer["customer_list"][0]["unionid"].as_str())
         })
     }
@@ -293,6 +312,9 @@ impl Provider for Kefu {
         Box::pin(Puller { kefu: Arc::clone(&self.inner), intake, bare_at: None, been: VecDeque::new() }.run())
     }
 }
+
+/// A page's entries as WeCom wrote them, by id: they say more than an [`Item`].
+type Entries<'a> = HashMap<&'a str, &'a Value>;
 
 /// The one who pulls.
 struct Puller {
@@ -365,11 +387,7 @@ impl Puller {
                 return Ok(true);
             }
             Err(error) => {
-                let needs_operator = match &error {
-                    ApiError::Refused { code, .. } => api.meaning(*code) == Meaning::Never(Undelivered::Account),
-                    error => matches!(error, ApiError::Token(TokenError::Refused { .. })),
-                };
-                if needs_operator {
+                if needs_operator(api, &error) {
                     health.broken(Operation::Poll, format_args!("cannot fetch messages: {error}"));
                 }
                 return Err(error.to_string());
@@ -392,10 +410,11 @@ impl Puller {
         if self.been.len() > BEEN_MAX {
             self.been.pop_front();
         }
-        let facts = super::facts::of_page(&answer);
+        let entries = answer["msg_list"].as_array().into_iter().flatten();
+        let entries: Entries<'_> = entries.filter_map(|entry| Some((entry["msgid"].as_str()?, entry))).collect();
         for customers in by_customer(&page.items).chunks(AT_ONCE) {
             let taken =
-                futures_util::future::join_all(customers.iter().map(|items| self.customer(items, &facts, first_start_s))).await;
+                futures_util::future::join_all(customers.iter().map(|items| self.customer(items, &entries, first_start_s))).await;
             if taken.contains(&false) {
                 return Err("a message could not be stored".to_owned());
             }
@@ -410,9 +429,10 @@ impl Puller {
     }
 
     /// Hands one customer's items over, one after the other: whose session it is may have to be asked at the first.
-    async fn customer(&self, items: &[&Item], facts: &HashMap<&str, Fact>, first_start_s: u64) -> bool {
+    async fn customer(&self, items: &[&Item], entries: &Entries<'_>, first_start_s: u64) -> bool {
         for item in items {
-            if !self.item(item, facts.get(item.id.as_str()), first_start_s).await {
+            let entry = entries.get(item.id.as_str()).copied().unwrap_or(&Value::Null);
+            if !self.item(item, entry, first_start_s).await {
                 return false;
             }
         }
@@ -420,14 +440,20 @@ impl Puller {
     }
 
     /// Hands one item over; false when it did not become durable.
-    async fn item(&self, item: &Item, fact: Option<&Fact>, first_start_s: u64) -> bool {
-        let Inner { config, health, peers, sessions, .. } = &*self.kefu;
+    async fn item(&self, item: &Item, entry: &Value, first_start_s: u64) -> bool {
+        let Inner { config, api, health, peers, sessions, .. } = &*self.kefu;
         let account = config.account.account;
         let thread = conversation(account, &item.from);
         let said = match &item.what {
             What::Text(text) => Said::Text(text.clone()),
             What::Media { media_id, instead } => Said::Media { key: media_id.clone(), instead: instead.clone() },
             What::Entered { welcome_code } => {
+                let scene = scene(&entry["event"]);
+                // Somebody who only looks is remembered only if there is something to remember.
+                if scene.iter().any(|(_, value)| !value.is_empty()) {
+                    peers.heard(thread, &item.from, Did::Came, Allowance::NONE, item.at_s);
+                }
+                peers.describe(thread, None, &scene);
                 self.greet(config.welcome.as_deref(), welcome_code.as_deref(), item.at_s);
                 return true;
             }
@@ -456,13 +482,14 @@ impl Puller {
                 // Finished in the minutes before the first start.
                 Ok(State::Ended) if item.at_s < first_start_s => return true,
                 Ok(_) => {}
-                Err(error) => {
-                    tracing::debug!(account = config.account.name, %error, "could not look up the session state");
+                Err(error) if needs_operator(api, &error) => {
+                    health.broken(Operation::Claim, format_args!("cannot claim a session: {}", cause(&error)));
                 }
+                Err(error) => health.note(format_args!("cannot claim a session: {error}")),
             }
             // A recall earns no further replies.
             if matches!(&said, Said::Text(text) if text == RECALLED) {
-                peers.heard(thread, &item.from, Did::Came, Allowance { messages: 0, within_s: 0 }, item.at_s);
+                peers.heard(thread, &item.from, Did::Came, Allowance::NONE, item.at_s);
             } else {
                 peers.heard(thread, &item.from, Did::Spoke, config.answers, item.at_s);
                 peers.verify(thread, &VerifiedCustomer::new("wecom", &config.account.name, &item.from));
@@ -476,8 +503,11 @@ impl Puller {
             name: None,
             said,
         };
-        if let Some(fact) = fact {
-            peers.describe(thread, event.event, fact.clone());
+        if let Some(fact) = super::facts::of_item(entry) {
+            peers.set_fact(thread, event.event, fact);
+        }
+        if let Some(tap) = entry["text"]["menu_id"].as_str().and_then(Tap::read) {
+            peers.tapped(thread, event.event, tap);
         }
         self.intake.take(event, ITEM_PATIENCE).await
     }
@@ -498,6 +528,19 @@ impl Puller {
             }
         }));
     }
+}
+
+/// Whether a call will fail until somebody changes the settings, here or in WeCom.
+fn needs_operator(api: &Api, error: &ApiError) -> bool {
+    match error {
+        ApiError::Refused { code, .. } => api.meaning(*code) == Meaning::Never(Undelivered::Account),
+        error => matches!(error, ApiError::Token(TokenError::Refused { .. })),
+    }
+}
+
+/// The parameters of the link by which a customer opened the chat, as attributes of their profile.
+fn scene(context: &Value) -> [(&'static str, &str); 2] {
+    ["scene", "scene_param"].map(|key| (key, context[key].as_str().unwrap_or_default()))
 }
 
 /// Waits after a failed pull. A notification ends the wait, though not at once: a burst of them must not hammer a failing API.
@@ -547,6 +590,10 @@ impl Sessions {
         known.insert(customer.to_owned(), (state, at_s));
     }
 
+    fn has(&self, customer: &str) -> bool {
+        self.0.lock().contains_key(customer)
+    }
+
     fn get(&self, customer: &str, at_s: u64) -> Option<State> {
         let (state, known_s) = self.0.lock().get(customer).copied()?;
         (at_s.abs_diff(known_s) < SESSION_BELIEVED_S).then_some(state)
@@ -560,6 +607,7 @@ impl Inner {
             return Ok(state);
         }
         let mut state = self.session(customer).await?;
+        let is_new = state == State::Untreated || !self.sessions.has(customer);
         if state.may_become(State::Ours) {
             let wanted =
                 json!({"open_kfid": self.config.open_kfid, "external_userid": customer, "service_state": State::Ours as u64});
@@ -569,6 +617,14 @@ impl Inner {
                 Err(ApiError::Refused { code, .. }) if meaning(code) == Meaning::State => self.session(customer).await?,
                 Err(error) => return Err(error),
             };
+        }
+        match state {
+            // An older session says nothing about where new customers go.
+            State::Ours if is_new => self.health.worked(Operation::Claim),
+            State::Pool => self.health.broken(Operation::Claim, POOLED),
+            // Perhaps one who was taken over before this node started.
+            State::Theirs if is_new => self.health.note(ASSIGNED),
+            _ => {}
         }
         self.sessions.set(customer, state, at_s);
         Ok(state)
@@ -590,7 +646,7 @@ impl Inner {
             Err(answer) => return answer,
         };
         let messages = match outbound {
-            Outbound::Text(text) => texts(text),
+            Outbound::Text(text) => menu::messages(&*self.ports.ingress, delivery, text, Dialect::WeCom).await,
             Outbound::File(file) => {
                 // What is too large for its own kind still goes as a file.
                 let kind = match file.media_type {
@@ -611,7 +667,7 @@ impl Inner {
             message["msgid"] = msgid(delivery, at).into();
             let to = &to;
             async move {
-                match self.api.post("/cgi-bin/kf/send_msg", &message).await {
+                match menu::post(&self.api, &self.health, "/cgi-bin/kf/send_msg", message, delivery).await {
                     Ok(_) => sent(&self.health),
                     Err(error) => self.refused(&error, delivery, to).await,
                 }

@@ -1,14 +1,16 @@
 //! What the stand-in serves: the platform's endpoints for the account, and customers' phones for people and programs.
 //!
-//! `POST /sim/say {"from","text"}` writes on a phone, `GET /sim/phone/{who}?after=n` reads it, `/sim/act`, `/sim/show`, `/sim/take-over`,
+//! `POST /sim/say {"from","text"}` writes on a phone, `GET /sim/phone/{who}?after=n` reads it, `/sim/act`, `/sim/show`,
+//! `/sim/tap {"from","menu","entry"}`, `/sim/take-over`,
 //! `/sim/outage`, `/sim/token` (takes the access token back), `/sim/callback {"url"}` (asks the address and pushes there) and `GET /sim/report` do what their names say. An outage answers
 //! nothing: connections are held until the caller gives up.
 
 use super::Standin;
 use super::world::Code;
 use axum::body::Bytes;
-use axum::extract::{Path, Query, State};
+use axum::extract::{Path, Query, Request, State};
 use axum::http::{HeaderMap, StatusCode, header};
+use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{Html, IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
@@ -29,6 +31,7 @@ pub fn routes(standin: Arc<Standin>) -> Router {
         .route("/cgi-bin/gettoken", get(gettoken))
         .route("/cgi-bin/message/custom/send", post(|s, q, b| call(s, q, b, |s, b| s.world().send(b, false, s.now_s()))))
         .route("/cgi-bin/message/custom/typing", post(|s, q, b| call(s, q, b, |s, b| s.world().typing(b))))
+        .route("/cgi-bin/message/custom/business/typing", post(|s, q, b| call(s, q, b, |s, b| s.world().typing(b))))
         .route("/cgi-bin/kf/account/list", post(|s, q, b| call(s, q, b, |s, _| Ok(accounts(s)))))
         .route("/cgi-bin/kf/sync_msg", post(|s, q, b| call(s, q, b, |s, b| s.world().page(b, s.now_s()))))
         .route("/cgi-bin/kf/send_msg", post(|s, q, b| call(s, q, b, |s, b| s.world().send(b, true, s.now_s()))))
@@ -39,7 +42,9 @@ pub fn routes(standin: Arc<Standin>) -> Router {
         .route("/cgi-bin/user/info", get(info))
         .route("/cgi-bin/media/get", get(media))
         .route("/cgi-bin/media/upload", post(upload))
+        .route_layer(from_fn_with_state(Arc::clone(&standin), offered))
         .route("/sim/say", post(say))
+        .route("/sim/tap", post(tap))
         .route("/sim/show", post(show))
         .route("/sim/act", post(act))
         .route("/sim/take-over", post(take_over))
@@ -50,6 +55,16 @@ pub fn routes(standin: Arc<Standin>) -> Router {
         .route("/sim/callback", post(callback))
         .route("/", get(|| async { Html(PHONE) }))
         .with_state(standin)
+}
+
+/// Refuses the calls that this kind of account lacks.
+async fn offered(State(standin): State<Arc<Standin>>, request: Request, next: Next) -> Response {
+    let offered = standin.world().offers(request.uri().path().trim_start_matches("/cgi-bin/"));
+    let Err(code) = offered else { return next.run(request).await };
+    // An unread body could reset the connection before the caller has the code.
+    let _read = axum::body::to_bytes(request.into_body(), 32 << 20).await;
+    standin.calls.send_replace(());
+    answer(Err(code))
 }
 
 fn accounts(standin: &Standin) -> Value {
@@ -119,14 +134,16 @@ async fn media(State(standin): State<Arc<Standin>>, Query(query): Asked) -> Resp
 
 async fn upload(State(standin): State<Arc<Standin>>, Query(query): Asked, headers: HeaderMap, body: Bytes) -> Response {
     outlast(&standin).await;
-    if let Err(code) = admitted(&standin, &query) {
+    let kind = query.get("type").map_or("", String::as_str);
+    if let Err(code) = admitted(&standin, &query).and_then(|()| standin.world().takes(kind)) {
         return answer(Err(code));
     }
     let boundary = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()?.split_once("boundary=")).map(|(_, b)| b);
     match boundary.and_then(|boundary| part(&body, boundary)) {
         Some((media_type, bytes)) => {
             let media_id = standin.world().upload(&media_type, bytes.to_vec());
-            answer(Ok(json!({"type": query.get("type"), "media_id": media_id, "created_at": standin.now_s()})))
+            let name = if kind == "thumb" { "thumb_media_id" } else { "media_id" };
+            answer(Ok(json!({"type": kind, name: media_id, "created_at": standin.now_s()})))
         }
         None => answer(Err(Code(41_005, "media data missing"))),
     }
@@ -153,6 +170,11 @@ fn acknowledged(is_taken: bool) -> Response {
 
 async fn say(State(standin): State<Arc<Standin>>, Json(body): Json<Value>) -> Response {
     acknowledged(standin.say(&field(&body, "from"), &field(&body, "text")).await)
+}
+
+async fn tap(State(standin): State<Arc<Standin>>, Json(body): Json<Value>) -> Response {
+    let place = |name: &str| body[name].as_u64().and_then(|place| usize::try_from(place).ok()).unwrap_or(usize::MAX);
+    acknowledged(standin.tap(&field(&body, "from"), place("menu"), place("entry")).await)
 }
 
 async fn show(State(standin): State<Arc<Standin>>, Query(query): Asked, headers: HeaderMap, body: Bytes) -> Response {

@@ -5,6 +5,7 @@
 //! process of its own. What it believes of the platform is what the platform's documents say; the envelope is also held against two
 //! implementations of others, so that it and the adapter cannot be wrong together there.
 
+mod abilities;
 pub mod http;
 pub mod pusher;
 pub mod script;
@@ -13,6 +14,7 @@ pub mod world;
 use super::crypto::Key;
 use crate::auth::Clock;
 use crate::provider::http::Caller;
+use abilities::Abilities;
 use parking_lot::Mutex;
 use pusher::Record;
 use serde_json::{Value, json};
@@ -28,7 +30,7 @@ const ACKNOWLEDGEMENTS_MAX: usize = 1 << 20;
 /// Which kind of account it talks to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Kind {
-    /// An official account or mini-program.
+    /// An official account, or a mini-program after [`World::play_mini_program`].
     Official,
     /// WeCom's customer service.
     Kefu,
@@ -118,8 +120,12 @@ pub struct Standin {
 impl Standin {
     /// A platform that has just been opened.
     pub fn new(config: Config, clock: Clock) -> Arc<Self> {
+        let mut world = World::new(&config.secret);
+        if config.kind == Kind::Kefu {
+            world.abilities = Abilities::WeCom;
+        }
         Arc::new(Self {
-            world: std::sync::Mutex::new(World::new(&config.secret)),
+            world: std::sync::Mutex::new(world),
             chance: Mutex::new(Chance(config.seed)),
             report: Mutex::default(),
             callback: Mutex::new(config.callback.clone()),
@@ -227,6 +233,18 @@ impl Standin {
         }
     }
 
+    /// A customer taps an entry of one of their menu messages; both count from 0. True when it exists and the account acknowledged it.
+    pub async fn tap(self: &Arc<Self>, from: &str, menu: usize, entry: usize) -> bool {
+        let Some(button) = self.world().taps(from, menu, entry, self.now_s()) else { return false };
+        match self.config.kind {
+            Kind::Official => {
+                let record = self.record(from, "text", [("Content", json!(button.content)), ("bizmsgmenuid", json!(button.id))]);
+                self.push(from, record).await
+            }
+            Kind::Kefu => self.ring(from, "text", json!({"content": button.content, "menu_id": button.id})).await,
+        }
+    }
+
     /// A customer sends a picture; true when the account acknowledged it.
     pub async fn show(self: &Arc<Self>, from: &str, media_type: &str, bytes: Vec<u8>) -> bool {
         let media_id = self.world().upload(media_type, bytes);
@@ -240,7 +258,8 @@ impl Standin {
         }
     }
 
-    /// A customer follows, presses a menu, opens the chat: an event of this name with this key.
+    /// A customer follows, presses a menu, opens the chat: an event of this name with this key. For an opened chat, the key is
+    /// its `SessionFrom` or `scene_param`.
     pub async fn act(self: &Arc<Self>, from: &str, event: &str, key: &str) -> bool {
         self.world().comes(from, event, self.now_s());
         match self.config.kind {
@@ -251,14 +270,17 @@ impl Standin {
                     ("CreateTime", json!(self.now_s())),
                     ("MsgType", json!("event")),
                     ("Event", json!(event)),
-                    ("EventKey", json!(key)),
+                    (if event == "user_enter_tempsession" { "SessionFrom" } else { "EventKey" }, json!(key)),
                 ];
                 self.push(from, Record(record)).await
             }
             Kind::Kefu => {
                 let code = self.world().event_code(from, self.now_s());
-                let inner =
-                    json!({"event_type": event, "open_kfid": self.config.open_kfid, "external_userid": from, "welcome_code": code});
+                self.world().set_scene(from, json!({"scene_param": key}));
+                let inner = json!({
+                    "event_type": event, "open_kfid": self.config.open_kfid, "external_userid": from, "welcome_code": code,
+                    "scene_param": key,
+                });
                 self.ring_for(json!({"origin": 4, "msgtype": "event", "event": inner})).await
             }
         }

@@ -3,6 +3,7 @@
 //! It keeps to what the platform's documents say and to nothing that our adapters wish: an answer too many is refused with the
 //! platform's own code, a token that was taken back is refused until a new one is fetched, a page may be short and have more.
 
+use super::abilities::{Abilities, BAD_TYPE, Button, NO_SUCH_CALL};
 use serde_json::{Value, json};
 use std::collections::HashMap;
 
@@ -33,7 +34,7 @@ const KEFU_SPENT: Code = Code(95_001, "send msg count limit");
 const KEFU_TOO_LATE: Code = Code(95_002, "send msg time limit");
 const TOO_LONG: Code = Code(45_002, "content size out of limit");
 const BAD_MEDIA: Code = Code(40_007, "invalid media_id");
-const BAD_TYPE: Code = Code(40_008, "invalid message type");
+const BAD_MEDIA_TYPE: Code = Code(40_004, "invalid media type");
 const BAD_BELL: Code = Code(95_007, "invalid msgtoken");
 const BAD_STATE: Code = Code(95_018, "send msg session status invalid");
 const NO_CHANGE: Code = Code(95_016, "invalid service state change");
@@ -69,6 +70,11 @@ struct Customer {
     ai_marked: Vec<String>,
     /// Signs that somebody types.
     typings: u64,
+    /// The entries of each menu message on the phone.
+    menus: Vec<Vec<Button>>,
+    nickname: Option<String>,
+    /// The parameters of the link by which they last opened a WeCom chat.
+    scene: Option<Value>,
 }
 
 /// A customer's UnionID: the same for a name, whichever stand-in is asked.
@@ -98,6 +104,10 @@ pub struct World {
     event_codes: HashMap<String, (String, u64)>,
     number: u64,
     refusal: Option<Code>,
+    pub(super) abilities: Abilities,
+    /// Calls whose path begins like this fail with this code.
+    disabled: Option<(String, Code)>,
+    foreign_calls: Vec<String>,
 }
 
 impl World {
@@ -118,7 +128,72 @@ impl World {
             event_codes: HashMap::new(),
             number: 0,
             refusal: None,
+            abilities: Abilities::OfficialAccount,
+            disabled: None,
+            foreign_calls: Vec::new(),
         }
+    }
+
+    /// Plays a mini-program instead of an official account.
+    pub fn play_mini_program(&mut self) {
+        self.abilities = Abilities::MiniProgram;
+    }
+
+    /// Whether the account may call what follows `/cgi-bin/`.
+    pub(super) fn offers(&mut self, path: &str) -> Result<(), Code> {
+        if !self.abilities.has_call(path) {
+            return Err(self.foreign(path, NO_SUCH_CALL));
+        }
+        self.disabled.as_ref().filter(|(prefix, _)| path.starts_with(prefix)).map_or(Ok(()), |(_, code)| Err(*code))
+    }
+
+    /// Whether the account may upload this type of file.
+    pub(super) fn takes(&mut self, kind: &str) -> Result<(), Code> {
+        if self.abilities.has_type(kind) { Ok(()) } else { Err(self.foreign(kind, BAD_MEDIA_TYPE)) }
+    }
+
+    fn foreign(&mut self, what: &str, code: Code) -> Code {
+        if !self.foreign_calls.iter().any(|known| known == what) {
+            self.foreign_calls.push(what.to_owned());
+        }
+        code
+    }
+
+    /// The paths and message types that were refused because this kind of account lacks them.
+    pub fn foreign_calls(&self) -> &[String] {
+        &self.foreign_calls
+    }
+
+    /// Makes every call fail whose path after `/cgi-bin/` begins with `prefix`. Without a code, all work again.
+    pub fn refuse_calls(&mut self, prefix: &str, code: Option<Code>) {
+        self.disabled = code.map(|code| (prefix.to_owned(), code));
+    }
+
+    /// Gives a customer another nickname than their id.
+    pub fn set_nickname(&mut self, who: &str, nickname: &str) {
+        self.customers.entry(who.to_owned()).or_default().nickname = Some(nickname.to_owned());
+    }
+
+    pub(super) fn set_scene(&mut self, who: &str, scene: Value) {
+        self.customers.entry(who.to_owned()).or_default().scene = Some(scene);
+    }
+
+    /// How many menu messages a phone shows.
+    pub fn menus(&self, who: &str) -> usize {
+        self.customers.get(who).map_or(0, |customer| customer.menus.len())
+    }
+
+    /// The customer taps an entry of a menu message; both count from 0. An official account may answer as after a click on its menu.
+    pub(super) fn taps(&mut self, who: &str, menu: usize, entry: usize, now_s: u64) -> Option<Button> {
+        let customer = self.customers.get_mut(who)?;
+        let button = customer.menus.get(menu)?.get(entry)?.clone();
+        if self.abilities == Abilities::WeCom {
+            self.says(who, &button.content, now_s);
+        } else {
+            customer.phone.push(Line { own: true, text: button.content.clone(), at_s: now_s });
+            self.comes(who, "CLICK", now_s);
+        }
+        Some(button)
     }
 
     /// A number that was never given before.
@@ -207,6 +282,7 @@ impl World {
         self.refusal.take().map_or(Ok(()), Err)?;
         let who = message["touser"].as_str().unwrap_or_default();
         let text = self.shown(message)?;
+        let buttons = self.abilities.buttons(message)?;
         let customer = self.customers.get_mut(who).ok_or(NOBODY)?;
         if is_kefu && customer.state > 1 {
             return Err(BAD_STATE);
@@ -222,13 +298,25 @@ impl World {
             customer.ai_marked.push(text.clone());
         }
         customer.phone.push(Line { own: false, text, at_s: now_s });
+        customer.menus.extend(Some(buttons).filter(|buttons| !buttons.is_empty()));
         customer.msgid = message["msgid"].clone();
         Ok(json!({"errcode": 0, "errmsg": "ok", "msgid": message["msgid"]}))
     }
 
-    fn shown(&self, message: &Value) -> Result<String, Code> {
+    fn shown(&mut self, message: &Value) -> Result<String, Code> {
         let kind = message["msgtype"].as_str().unwrap_or_default();
+        if !self.abilities.has_type(kind) {
+            return Err(self.foreign(kind, BAD_TYPE));
+        }
+        if kind == "video" && self.abilities == Abilities::OfficialAccount {
+            let cover = self.media.get(message[kind]["thumb_media_id"].as_str().unwrap_or_default());
+            cover.filter(|(_, bytes)| bytes.starts_with(b"\xff\xd8") && bytes.len() <= 64 << 10).ok_or(BAD_MEDIA)?;
+        }
         match kind {
+            "msgmenu" => {
+                let head = message[kind]["head_content"].as_str().unwrap_or_default().to_owned();
+                Ok(self.abilities.buttons(message)?.iter().fold(head, |text, button| text + "\n" + &button.content))
+            }
             "text" => match message["text"]["content"].as_str() {
                 Some(text) if text.len() <= TEXT_BYTES_MAX => Ok(text.to_owned()),
                 _ => Err(TOO_LONG),
@@ -318,10 +406,19 @@ impl World {
 
     /// `kf/customer/batchget`.
     pub fn batch(&self, asked: &Value) -> Result<Value, Code> {
+        let wants_scene = asked["need_enter_session_context"] == 1;
         let asked = asked["external_userid_list"].as_array().into_iter().flatten().filter_map(Value::as_str);
         let (known, strange): (Vec<_>, Vec<_>) = asked.partition(|who| self.customers.contains_key(*who));
-        let known: Vec<_> =
-            known.iter().map(|who| json!({"external_userid": who, "nickname": who, "unionid": union_id(who)})).collect();
+        let described = |who: &str| {
+            let Customer { nickname, scene, .. } = &self.customers[who];
+            let mut entry =
+                json!({"external_userid": who, "nickname": nickname.as_deref().unwrap_or(who), "unionid": union_id(who)});
+            if let Some(scene) = scene.as_ref().filter(|_| wants_scene) {
+                entry["enter_session_context"] = scene.clone();
+            }
+            entry
+        };
+        let known: Vec<_> = known.into_iter().map(described).collect();
         Ok(json!({"errcode": 0, "errmsg": "ok", "customer_list": known, "invalid_external_userid": strange}))
     }
 
@@ -354,6 +451,11 @@ impl World {
     /// An agent takes a session in WeCom itself.
     pub fn take_over(&mut self, who: &str) {
         self.customers.entry(who.to_owned()).or_default().state = 3;
+    }
+
+    /// WeCom puts a session into its own queue.
+    pub fn pool(&mut self, who: &str) {
+        self.customers.entry(who.to_owned()).or_default().state = 2;
     }
 
     /// A session ends: an agent ends it in WeCom, or it lapses.

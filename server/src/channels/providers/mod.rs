@@ -8,7 +8,7 @@ use crate::suggest::unknown;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_channels::channel::{Channel, Check, Host, RunsOn, Started, Terms, TestStep};
+use tidegate_channels::channel::{Channel, Check, Egress, Host, RunsOn, Started, Terms, TestStep};
 use tidegate_channels::internal::{ProviderAccounts, ProviderConfig};
 use tidegate_channels::kit::{self, KitConfig, Machine, Profile};
 use tidegate_channels::provider::{Account, Allowance, Rate, Secret};
@@ -20,9 +20,9 @@ use tidegate_model::policy::AccountProfile;
 /// Longest AppID or `open_kfid` over the API.
 const ID_BYTES_MAX: usize = 64;
 
-/// A provider channel from its section, its check, and the key that decides where an account connects.
+/// A provider channel from its section, its check, the constructor that its settings choose, and the key that decides where an account connects.
 macro_rules! provider {
-    ($name:ident, $section:literal, $settings:ty, $check:ident, $kind:ident, $address:literal) => {
+    ($name:ident, $section:literal, $settings:ty, $check:ident, $config:expr, $address:literal) => {
         pub struct $name;
 
         impl Channel for $name {
@@ -33,7 +33,7 @@ macro_rules! provider {
             type Config = ProviderConfig;
 
             fn check(&self, settings: &$settings, check: &mut Check<'_>) -> Option<ProviderConfig> {
-                let config = ProviderConfig::$kind($check(settings, check)?, check.egress());
+                let config = ($config)(settings)($check(settings, check)?, check.egress());
                 config.hosts().iter().for_each(|host| check.host($address, host));
                 Some(config)
             }
@@ -53,9 +53,9 @@ macro_rules! provider {
     };
 }
 
-provider!(WeChat, "wechat", settings::WeChat, official, wechat, "api");
-provider!(WeCom, "wecom", settings::WeCom, kefu, wecom, "api");
-provider!(Profiles, "channel", settings::ProfileAccount, profiled, profile, "settings");
+provider!(WeChat, "wechat", settings::WeChat, official, wechat_kind, "api");
+provider!(WeCom, "wecom", settings::WeCom, kefu, |_| ProviderConfig::wecom, "api");
+provider!(Profiles, "channel", settings::ProfileAccount, profiled, |_| ProviderConfig::profile, "settings");
 
 /// Tells routing how many replies a provider takes after a customer's message, and for how long.
 pub fn limit_replies(profile: &mut AccountProfile, allowance: Allowance) {
@@ -114,6 +114,10 @@ fn claim_id(key: &str, id: &str, check: &mut Check<'_>) {
     } else if check.is_confined() {
         check.error(key, format!("must be 1 to {ID_BYTES_MAX} letters, digits, - or _; copy it from the platform's console"));
     }
+}
+
+fn wechat_kind(one: &settings::WeChat) -> fn(OfficialConfig, Egress) -> ProviderConfig {
+    if one.mini_program { ProviderConfig::mini_program } else { ProviderConfig::wechat }
 }
 
 fn official(one: &settings::WeChat, check: &mut Check<'_>) -> Option<OfficialConfig> {

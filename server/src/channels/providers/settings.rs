@@ -46,6 +46,9 @@ pub struct WeChat {
     pub account: u32,
     /// AppID.
     pub app_id: String,
+    /// Whether the AppID is a mini-program's. It then sends only text and pictures, and no menus or campaigns.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub mini_program: bool,
     /// A file whose first line is the AppSecret; relative to this file.
     pub app_secret_file: PathBuf,
     /// A file with the callback token and `EncodingAESKey` on one line, separated by a space; relative to this file. During a
@@ -110,7 +113,7 @@ pub struct WeCom {
     #[serde(default = "poll_s")]
     #[schemars(range(min = 10, max = 3600))]
     pub poll_s: u64,
-    /// Whether to fetch customers' UnionIDs, which identify them across accounts of the same owner.
+    /// Whether to fetch customers' nicknames and UnionIDs. A UnionID identifies them across accounts of the same owner.
     #[serde(default)]
     pub union_ids: bool,
     /// Replies that the platform allows after a customer's message.
