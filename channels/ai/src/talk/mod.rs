@@ -356,8 +356,9 @@ impl Talk {
                 };
                 let fact = self.next_fact.take().filter(|fact| fact.is_about(&whole));
                 let is_transcript = fact.as_ref().is_some_and(|fact| fact.kind() == FactKind::Transcript);
-                if is_transcript && self.heard.back().is_some_and(|last| last.content == Content::Voice) {
-                    self.heard.pop_back();
+                if is_transcript {
+                    // Otherwise the speech service was quicker, or the voice message goes to a person.
+                    let Some(_voice) = self.heard.pop_back_if(|last| last.content == Content::Voice) else { return };
                     // A tool call that is dropped here is made again, and gives its recorded result.
                     if self.heard.is_empty() {
                         self.asked = Asked::No;
