@@ -92,14 +92,14 @@ impl Identity {
         let is_scheme = |scheme: &str| ["mailto", "tel", "sms", "whatsapp"].iter().any(|known| scheme.eq_ignore_ascii_case(known));
         let text = text.split_once(':').filter(|(scheme, _)| is_scheme(scheme)).map_or(text, |(_, rest)| rest);
         // Without any separator, it may be an id that is padded with zeros.
-        let dialled = || Self::dialled(text).filter(|_| !text.bytes().all(|byte| byte.is_ascii_digit()));
+        let is_valid = |phone: &Self| phonenumber::parse(None, phone.text()).is_ok_and(|number| number.is_valid());
+        let dialled = || Self::dialled(text).filter(|phone| !text.bytes().all(|byte| byte.is_ascii_digit()) && is_valid(phone));
         Self::email(text).or_else(|_| Self::phone(text, None)).ok().or_else(dialled)
     }
 
-    /// A valid number that has the international prefix 00 in place of `+`.
+    /// The number that a text is if its 00 is the international prefix.
     pub fn dialled(text: &str) -> Option<Self> {
-        let phone = Self::phone(&format!("+{}", text.strip_prefix("00")?), None).ok()?;
-        phonenumber::parse(None, phone.text()).is_ok_and(|number| number.is_valid()).then_some(phone)
+        Self::phone(&format!("+{}", text.strip_prefix("00")?), None).ok()
     }
 
     /// A tenant's own id. The ids of callers and senders share its namespace, and are recognised.
@@ -223,6 +223,8 @@ mod tests {
         for other in ["2125550131", "u-pia", "wechat:o6_bm", "+12", "0012125550131", "0010-0000-4711"] {
             assert_eq!(Identity::parse(other), None, "{other}");
         }
+        // Its range is not allocated, but a record can have it.
+        assert_eq!(Identity::dialled("00447700900503"), Identity::parse("+447700900503"));
     }
 
     #[test]

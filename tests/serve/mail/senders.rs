@@ -78,17 +78,59 @@ fn guests_who_verified_an_address_stay_with_its_holder_of_that_time() {
     let anns_chat = write("Ann");
     change(&shop, "PATCH", &ann, &json!({ "emails": [] }));
     let ben = customer(&shop, WEI);
-    write("Ben");
+    let bens_chat = write("Ben");
 
-    let answer = change(&shop, "POST", &format!("{anns_chat}/erase"), &json!({ "linked": true }));
-    assert_eq!(answer["remaining"], json!({ "uncertain": 3 }), "{answer}");
-    assert_eq!(texts(&shop).len(), 3);
-    change(&shop, "POST", &format!("{ben}/erase"), &json!({}));
-    let read = || change(&shop, "GET", &format!("{ann}/contacts?items=true"), &Value::Null).to_string();
-    let history = eventually("the history", || Some(read()).filter(|page| page.contains("Mail")));
-    assert!(!history.contains("Chat of Ben"), "{history}");
+    let linked = |chat: &str| change(&shop, "GET", &format!("{chat}/identities"), &Value::Null)["linked"].take();
+    for chat in [&anns_chat, &bens_chat] {
+        assert_eq!(linked(chat).as_array().map(Vec::len), Some(1), "only their own e-mail");
+    }
+    for (customer, own, other) in [(&ann, "Chat of Ann", "Chat of Ben"), (&ben, "Chat of Ben", "Chat of Ann")] {
+        let read = || change(&shop, "GET", &format!("{customer}/contacts?items=true"), &Value::Null).to_string();
+        let history = eventually("the history", || Some(read()).filter(|page| page.contains("Mail") && page.contains(own)));
+        assert!(!history.contains(other), "{history}");
+    }
     change(&shop, "POST", &format!("{ann}/erase"), &json!({ "linked": true }));
-    assert_eq!(texts(&shop), ["Chat of Ben"]);
+    let mut left = texts(&shop);
+    left.sort();
+    assert!(left.len() == 2 && left[0] == "Chat of Ben", "{left:?}");
+    change(&shop, "POST", &format!("{ben}/erase"), &json!({ "linked": true }));
+    assert_eq!(texts(&shop), [""; 0]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_guest_who_never_mailed_is_erased_by_a_verified_address_or_a_conversation_id() {
+    let shop = Shop::open(&local(""));
+    let mut guests = Vec::new();
+    for words in ["Verified", "Anonymous"] {
+        let mut page = shop.node.customer().await;
+        crate::serve::talk::soon("begin", page.begin(&Default::default())).await;
+        crate::serve::talk::soon("a message", page.send_text(words)).await;
+        guests.push(page.conversation().to_owned());
+    }
+    let proof = json!({ "by": "email", "value": WEI });
+    assert!(post(&shop.node, Site::ADMIN, &format!("~/conversations/{}/identities", guests[0]), proof).status < 300);
+    let wei = customer(&shop, WEI);
+    assert_eq!(change(&shop, "POST", &format!("{wei}/erase"), &json!({}))["linked"], json!([guests[0]]));
+    change(&shop, "POST", &format!("customers/{WEI}/erase"), &json!({ "linked": true }));
+    assert_eq!(texts(&shop), ["Anonymous"]);
+    change(&shop, "POST", &format!("customers/{}/erase", guests[1]), &json!({}));
+    assert_eq!(texts(&shop), [""; 0]);
+}
+
+#[test]
+fn a_repeated_erasure_of_a_former_holders_thread_spares_the_next_holder() {
+    let shop = Shop::open(&local(""));
+    let ann = customer(&shop, WEI);
+    shop.post(&letter(WEI, "Ann", &["Subject: Ann"], "Mail"));
+    let thread = text(&eventually("the contact", || shop.contacts().pop())["conversation"]).to_owned();
+    change(&shop, "PATCH", &ann, &json!({ "emails": [] }));
+    let ben = customer(&shop, WEI);
+    shop.post(&letter(WEI, "Ben", &["Subject: Ben"], "Mail"));
+    for (route, status) in [("customers", 200), ("customers", 404), ("conversations", 404)] {
+        assert_eq!(post(&shop.node, Site::ADMIN, &format!("~/{route}/{thread}/erase"), json!({})).status, status, "{route}");
+    }
+    assert_eq!(change(&shop, "GET", &ben, &Value::Null)["emails"], json!([WEI]));
+    assert_eq!(texts(&shop).len(), 1);
 }
 
 /// Every text that can still be read.

@@ -177,6 +177,15 @@ async fn meant(
     }
 }
 
+/// The conversation whose id stands in place of a customer's, unless a customer has that text as their own id.
+async fn conversation_named(api: &Api, tenant: TenantId, text: &str) -> Result<Option<ConversationId>, Problem> {
+    let (Ok(directory), Ok(conversation), 32) = (api.directory(tenant), checks::conversation(text), text.len()) else {
+        return Ok(None);
+    };
+    let is_known = directory.find(&Identity::Conversation(conversation.0)).await.map_err(to_problem)?.is_some();
+    Ok((is_known && directory.find_written(text).await.map_err(to_problem)?.is_none()).then_some(conversation))
+}
+
 /// The ids under which the customer may have sent e-mails; none if they cannot be read. The erasure destroys the way to them.
 async fn sender_ids(
     api: &Api,
@@ -192,6 +201,8 @@ async fn sender_ids(
     // Somebody who has written only in other people's threads is no customer.
     if let (true, (Target::Customer(text), form)) = (found.is_empty(), path) {
         ids = customers::readings(tenant, text, form).ok()?;
+        let dialled = Identity::dialled(text).filter(|_| form.is_none_or(|form| form == customers::Form::Own));
+        ids.extend(dialled.map(|number| number.customer_id(tenant)));
     }
     ids.sort_unstable();
     ids.dedup();
@@ -356,21 +367,33 @@ impl Request<'_> {
     }
 
     async fn carry_out(self, api: &Api, id: TenantId) -> Result<Erasure, Problem> {
-        let Self { target, form, mut readings, with_linked: asks_linked, ends_contacts } = self;
+        let Self { mut target, form, mut readings, with_linked: asks_linked, ends_contacts } = self;
         let node = api.node(id);
+        let (Target::Conversation(text) | Target::Customer(text)) = target;
+        let mut named = checks::conversation(text).ok();
+        if let Target::Customer(_) = target {
+            named = if form.is_none() { conversation_named(api, id, text).await? } else { None };
+        }
+        if let Some(conversation) = named {
+            target = Target::Conversation(text);
+            readings = vec![Whom::Conversation(conversation)];
+        }
         let mut customer = in_directory(api, id, (target, form), ends_contacts == Some(true)).await?;
         let mut plan = None;
         if let Some(customer) = &customer {
             plan = Some(api.directory(id)?.plan_erasure(customer).await.map_err(to_problem)?);
         }
         // A conversation that may be an earlier holder's goes alone, because it does not name the present one.
-        let (Target::Conversation(text) | Target::Customer(text)) = target;
-        let named = checks::conversation(text).ok().filter(|_| form != Some(customers::Form::Own));
-        let alone = named.filter(|named| plan.take_if(|plan| plan.spares(*named)).is_some());
+        let mut alone = None;
+        if let Some((conversation, plan)) = named.zip(plan.as_ref()) {
+            alone = api.directory(id)?.may_be_anothers(plan, conversation).await.map_err(to_problem)?.then_some(conversation);
+        }
         if alone.is_some() {
             customer = None;
+            plan = None;
             readings.clear();
         }
+        plan.iter_mut().filter(|_| asks_linked).for_each(ErasurePlan::include_verified);
         let shared_rows: Vec<_> = plan.iter().flat_map(ErasurePlan::shared_rows).collect();
         // The proof of an address that has changed hands links its holders to each other.
         let follows_links = shared_rows.is_empty() && alone.is_none() && !has_doubtful_links(api, id, (target, form)).await?;
@@ -406,7 +429,7 @@ impl Request<'_> {
             }
             None if alone.is_some() => {
                 let conversations = api.directory(id)?.erase_exactly(alone.as_slice(), &[], cancels).await.map_err(to_problem)?;
-                Some(Erased { conversations, left: Vec::new() })
+                (!conversations.is_empty()).then_some(Erased { conversations, left: Vec::new() })
             }
             None => erase_one_of(node, id, readings, with_linked).await?,
         };

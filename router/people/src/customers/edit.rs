@@ -203,9 +203,17 @@ impl Directory<'_> {
             details.follow(&before.identities, record.saved_at_ms().unwrap_or(0), self.log_time_ms(), corrects);
             self.save(Some(&record.stored).filter(|_| record.state != RecordState::Unsaved), details, false).await
         };
+        let began_ms = self.log_time_ms();
         let id = self.changing(None, change).await?;
         self.announce(id, customer.is_saved()).await;
-        self.read(id).await
+        let changed = self.read(id).await?;
+        for (identity, period) in changed.records[changed.named.0].details.former() {
+            let had_it = customer.records[customer.named.0].details.identities.contains(identity);
+            if had_it && *period.end() >= began_ms {
+                self.retire_proofs(identity, *period.end()).await?;
+            }
+        }
+        Ok(changed)
     }
 
     /// Makes one customer part of another. Neither's details change, so [`Self::unmerge`] restores both.

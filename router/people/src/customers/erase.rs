@@ -41,6 +41,11 @@ impl ErasurePlan {
         self.0.uncertain.contains(&conversation) || self.0.foreign.contains(&conversation)
     }
 
+    /// Adds the conversations in which the customer has verified a number or an address of theirs. Otherwise those are listed as linked.
+    pub fn include_verified(&mut self) {
+        self.0.conversations.append(&mut self.0.verified);
+    }
+
     /// Whether another holder's records may be found by this id.
     pub fn shares(&self, customer: CustomerId) -> bool {
         !self.0.shared.is_empty() && self.0.divided.contains(&Handle::Customer(customer))
@@ -78,6 +83,7 @@ impl Directory<'_> {
         let mut reach = plan.0.clone();
         reach.complete(self.handles(&customer));
         let mut linked = self.linked_to(reach.conversations.clone()).await?;
+        linked.append(&mut reach.verified);
         linked.retain(|id| !reach.conversations.contains(id));
         if with_linked {
             reach.conversations.extend(linked);
@@ -113,7 +119,7 @@ impl Directory<'_> {
         }
         if customer.is_saved() {
             self.destroy_all(|| customer.records.iter().rev().map(|record| self.index.record(record.stored.id)).collect()).await?;
-        } else if all.conversations.is_empty() {
+        } else if all.conversations.is_empty() && all.left.is_empty() {
             return Err(Error::Erase(EraseError::Unknown));
         }
         all.left.retain(|id| !all.conversations.contains(id));
@@ -166,6 +172,11 @@ impl Directory<'_> {
     pub async fn plan_erasure(&self, customer: &Customer) -> Result<ErasurePlan, Error> {
         self.node().catch_up(self.tenant).await?;
         self.reach(customer).await.map(ErasurePlan)
+    }
+
+    /// Whether a conversation may be another holder's than the plan's customer's. One that is erased no longer tells whose it was.
+    pub async fn may_be_anothers(&self, plan: &ErasurePlan, conversation: ConversationId) -> Result<bool, Error> {
+        Ok(plan.spares(conversation) || !plan.0.divided.is_empty() && !self.has_key(conversation).await?)
     }
 
     /// The conversations that an erasure will reach. With `ends_contacts`, their calls are ended first, and log their records.

@@ -9,6 +9,7 @@ pub(crate) mod erase;
 pub(crate) mod events;
 pub(crate) mod index;
 pub(crate) mod list;
+mod proofs;
 pub(crate) mod sources;
 mod tenure;
 
@@ -250,7 +251,7 @@ impl Directory<'_> {
         let is_blocked = self.index.has_block(&self.index.hash(handle))?;
         if !is_seen && !is_blocked && self.conversations(handle).await?.is_empty() {
             let reach = self.reach_of(&identity).await?;
-            if reach.handles == [handle] && reach.uncertain.is_empty() {
+            if reach.handles == [handle] && reach.uncertain.is_empty() && self.verified_in(&identity, None).await?.is_empty() {
                 return Ok(None);
             }
         }

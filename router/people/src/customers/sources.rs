@@ -40,6 +40,8 @@ pub(super) struct Reach {
     /// Of those handles' conversations, the ones that are wholly theirs, and when the uncertain ones were.
     pub(super) conversations: Vec<ConversationId>,
     periods: Vec<(ConversationId, Vec<Period>)>,
+    /// Where they have verified one of their numbers or addresses.
+    pub(super) verified: Vec<ConversationId>,
 }
 
 impl Reach {
@@ -150,12 +152,7 @@ impl Directory<'_> {
             (Identity::Email(address), _) => vec![(address.clone(), None)],
             (_, Some(("union_id", union_id))) => {
                 let proof = proof_id(self.tenant, Evidence::UnionId, union_id);
-                let holders = self.node().query(self.tenant, move |machine| tidegate_core::internal::holders_of(machine, proof));
-                for holder in holders.await? {
-                    // A proof outlives the erasure of its conversation.
-                    let has_key = !self.conversations(Handle::Conversation(holder)).await?.is_empty();
-                    reach.handles.extend(has_key.then_some(Handle::Conversation(holder)));
-                }
+                reach.handles.extend(self.holders_of(proof).await?.into_iter().map(Handle::Conversation));
                 Vec::new()
             }
             (_, Some(("wechat", open_id))) => vec![(open_id.to_owned(), None)],
@@ -206,9 +203,21 @@ impl Directory<'_> {
             }
             let found = self.reach_of(identity).await?;
             reach.uncertain.extend(found.uncertain);
-            match self.tenure(customer, own).await? {
-                Some(tenure) => self.divide(customer, &found.handles, &tenure, &mut reach).await?,
+            let tenure = self.tenure(customer, own).await?;
+            match &tenure {
+                Some(tenure) => self.divide(customer, &found.handles, tenure, &mut reach).await?,
                 None => reach.handles.extend(found.handles),
+            }
+            for period in self.ended_periods(customer, own) {
+                reach.verified.extend(self.verified_in(identity, Some(*period.end())).await?);
+            }
+            for conversation in self.verified_in(identity, None).await? {
+                let share = if let Some(tenure) = &tenure { self.share_of(conversation, tenure).await? } else { Share::Whole };
+                match share {
+                    Share::Whole => reach.verified.push(conversation),
+                    Share::Uncertain => reach.uncertain.push(conversation),
+                    Share::Nothing => reach.foreign.push(conversation),
+                }
             }
         }
         reach.complete(self.handles(customer));
@@ -246,7 +255,8 @@ impl Directory<'_> {
 
     /// Whose contacts are a customer's, with those that a verified identity links to them.
     pub async fn sources(&self, customer: &Customer) -> Result<Sources, Error> {
-        let Reach { handles, conversations: mut own, periods, shared, .. } = self.reach(customer).await?;
+        let Reach { handles, conversations: mut own, periods, shared, verified, .. } = self.reach(customer).await?;
+        own.extend(verified);
         let mut customers = Vec::new();
         for handle in handles {
             match handle {

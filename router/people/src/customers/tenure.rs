@@ -85,7 +85,7 @@ impl Details {
 
 impl Directory<'_> {
     /// The periods in which a customer had a handle, and that have ended.
-    fn ended_periods(&self, customer: &Customer, handle: Handle) -> Vec<Period> {
+    pub(super) fn ended_periods(&self, customer: &Customer, handle: Handle) -> Vec<Period> {
         let held = customer.records.iter().flat_map(|record| &record.details.held);
         held.filter(|held| self.handle(&held.identity) == handle).filter_map(|held| Some(held.since_ms..=held.until_ms?)).collect()
     }
