@@ -215,8 +215,8 @@ fn tell_intents(machines: &Machines, names: &BTreeMap<ReasonName, String>, lang:
     }
     lines
         + lang.say(
-            "  An AI agent records the intent during wrap-up, so give its queue a `wrap_up`.\n",
-            "  AI 坐席在话后处理时记录意图，请为其队列设置 `wrap_up`。\n",
+            "  An AI agent records the intent during wrap-up, so check that its queue has a `wrap_up`.\n",
+            "  AI 坐席在话后处理时记录意图，请检查其队列是否设置了 `wrap_up`。\n",
         )
 }
 

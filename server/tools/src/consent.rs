@@ -3,14 +3,13 @@
 //! Every word of a yes must be a known one. So a complaint, a condition or a question can never confirm, whatever its words are.
 
 use super::settings::ToolSettings;
-use tidegate_answers::internal::Act;
 use tidegate_answers::signals::{Mood, Signals};
 use tidegate_answers::text::{is_han, plain};
 
 /// A longer message says more than yes or no.
 const CHARS_MAX: usize = 100;
-/// Fewer words, such as "wait" or "等一下", say too little for a guess at their mood or purpose.
-const GUESS_BYTES_MIN: usize = 15;
+/// Fewer words, such as "wait" or "等一下", only hesitate.
+const MATTER_BYTES_MIN: usize = 15;
 const SEPARATORS: [char; 5] = [' ', ',', '.', '!', '~'];
 const CONFIRM: &str = "confirm|确认";
 /// In a tool's title, these do not say what it does.
@@ -44,7 +43,7 @@ pub(super) enum Reading {
     No,
     /// It is worth asking again.
     Unclear,
-    /// A question, a complaint or a wish for a person, which needs a reply of its own.
+    /// A question, a correction, a complaint or a wish for a person, which needs a reply of its own.
     Matter,
 }
 
@@ -97,13 +96,12 @@ pub(super) fn read(message: &str, names: &[String]) -> Reading {
         return meaning(&words, text.contains(','));
     }
     let signals = Signals::of(message);
-    let may_guess = text.len() >= GUESS_BYTES_MIN && !matches!(first_word(&text, names), Some((Word::Confirm | Word::Yes, _)));
-    let is_complaint =
-        may_guess && (signals.mood == Mood::Unhappy || matches!(Act::of(message), Act::Complaint | Act::Person | Act::Danger));
+    // A correction or a condition must close the question, or the next "yes" would confirm what the customer no longer wants.
+    let says_more = text.len() >= MATTER_BYTES_MIN || text.contains(|sign: char| sign.is_ascii_digit());
     let needs_person = signals.wants_person || signals.mood == Mood::Angry || signals.topics.iter().next().is_some();
     // "Confirm?" asks nothing that could be looked up.
     let is_echo = words(text.trim_end_matches(['?', '吗', ' ']), names).is_some();
-    if needs_person || is_complaint || is_question(&text) && !is_echo { Reading::Matter } else { Reading::Unclear }
+    if needs_person || (says_more || is_question(&text)) && !is_echo { Reading::Matter } else { Reading::Unclear }
 }
 
 /// The answer to any question of yes or no. "OK" and "好的" only acknowledge, so they are neither.
@@ -217,10 +215,11 @@ mod tests {
     #[test]
     fn a_plain_no_declines_and_only_a_matter_of_its_own_is_not_asked_again() {
         assert_read(REFUND, "2|No, thanks|不用了|算了|取消|不退款|不确认|don't confirm|no refund", &[Reading::No]);
-        let unclear = "好的|OK|嗯嗯|👍|稍等|等一下|hmm|wait|let me think|?|确认？|yes but not this order|A1001";
+        let unclear = "好的|OK|嗯嗯|👍|稍等|等一下|hmm|wait|let me think|?|确认？";
         assert_read(REFUND, unclear, &[Reading::Unclear]);
         let matters = "Where is my order?|多久到账|运费退吗|yes, but what about the postage|can I get a voucher|转人工|\
-                       I want to speak to a real person|你们就是骗子|this is ridiculous|我要找律师起诉你们|你们太让人失望了|let me talk to support";
+                       I want to speak to a real person|你们就是骗子|this is ridiculous|我要找律师起诉你们|你们太让人失望了|let me talk to support|\
+                       yes but not this order|A1001|打错了是T10063|我只退其中一罐|不用了，给我换货";
         assert_read(REFUND, matters, &[Reading::Matter]);
     }
 }

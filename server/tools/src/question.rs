@@ -183,7 +183,7 @@ mod tests {
 
     #[test]
     fn an_unclear_reply_is_asked_about_once() {
-        for text in ["yes?", "> yes", "\"yes\"", "「确认」", "yes but A2", "yes\nno", "ok", "先别", ""] {
+        for text in ["yes?", "> yes", "\"yes\"", "「确认」", "yes\nno", "ok", "先别", ""] {
             let burst = question(&[QUESTION, customer(text), customer("确认")]);
             assert!(burst.must_be_repeated() && burst.takes(3) && burst.takes(4), "{text}");
         }
@@ -195,6 +195,7 @@ mod tests {
             Some(Answer::Yes(5))
         );
         assert_eq!(answer_to(&[QUESTION, customer("Where is my order?")]), Some(Answer::Other));
+        assert_eq!(answer_to(&[QUESTION, customer("yes but A2"), customer("Confirm")]), Some(Answer::Other));
 
         let after_crash = question(&[QUESTION, customer("ok"), REPEAT]);
         assert!(after_crash.must_be_repeated() && after_crash.repeat_n == Some(4));

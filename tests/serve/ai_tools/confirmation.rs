@@ -34,6 +34,11 @@ async fn an_unclear_reply_is_asked_about_once_more_even_across_a_restart() {
     propose(&node, &mut wei, "W1001").await;
     wei.asks(&node, "确认一下", "尚未办理").await;
     wei.asks(&node, "确认个屁", "您没有确认").await;
+
+    let mut ada = Customer::member(&node, "ada").await;
+    propose(&node, &mut ada, "B2001").await;
+    ada.says(&node, "打错了是B2002").await;
+    while !ada.hears(&node, "").await.contains("您没有确认") {}
     assert_eq!(shop.paid(), ["A1001", "W1000"]);
 }
 
