@@ -2,7 +2,7 @@
 //!
 //! Both are read from the transcript, so a button works after a restart and on any node.
 
-use crate::internal::choice_labels;
+use crate::item::member;
 use std::time::Duration;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::output::Item;
@@ -71,6 +71,6 @@ pub(super) async fn labels(
         items.iter().rev().skip_while(|item| item.n >= n).take_while(|item| !matches!(item.item, Item::FromSeat { .. }));
     Ok(since_last_message
         .find(|item| item.item == Item::Annotated { kind: Annotation::Choices })
-        .map(choice_labels)
+        .and_then(|item| member(item, "options"))
         .unwrap_or_default())
 }

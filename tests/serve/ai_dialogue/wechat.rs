@@ -28,6 +28,7 @@ async fn shown(platform: &Platform, part: &str) -> String {
             if let Some(text) = platform.phone("wang").await.into_iter().find(|text| text.contains(part)) {
                 return text;
             }
+            // Paces: the polling of the phone.
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
