@@ -23,14 +23,12 @@ fn site(platform: &Platform, settings: &str) -> Site {
 
 /// Waits for a message with this text on the customer's phone.
 async fn shown(platform: &Platform, part: &str) -> String {
+    let find = async || platform.phone("wang").await.into_iter().find(|text| text.contains(part));
     let found = async {
-        loop {
-            if let Some(text) = platform.phone("wang").await.into_iter().find(|text| text.contains(part)) {
-                return text;
-            }
-            // Paces: the polling of the phone.
+        while find().await.is_none() {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
+        find().await.expect("a message stays on the phone")
     };
     tokio::time::timeout(PATIENCE, found).await.unwrap_or_else(|_| panic!("{part:?} never came"))
 }
