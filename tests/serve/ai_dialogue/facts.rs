@@ -71,7 +71,7 @@ impl Account {
     }
 
     async fn speak(&self, customer: &str, recognition: &str) {
-        let media = self.platform.world().upload("audio/amr", b"#!AMR\n\x7c".to_vec());
+        let media = self.platform.world().upload("audio/amr", [&b"#!AMR\n"[..], &[0x7c; 32]].concat());
         let now_s = system_clock()();
         self.platform.world().says(customer, "[voice]", now_s);
         let record = vec![
@@ -128,7 +128,7 @@ async fn an_orders_card_gives_a_tool_its_number_and_a_products_card_does_not() {
     assert_eq!(account.replies("wei", 2)[1], "【智能助手】请问订单号是多少？");
     account.send_card("wei", "channels_shop_order", json!({ "order_id": "W1001", "product_titles": "保温杯 T500" })).await;
     let replies = account.replies("wei", 3);
-    assert!(replies[2].contains("W1001"), "{replies:?}");
+    assert!(replies[2].ends_with("没有这个订单。"), "the shop was asked, and knows only its web customers: {replies:?}");
     let facts = account.facts("wei");
     assert_eq!(Vec::from_iter(facts.iter().map(|fact| &fact["kind"])), ["product", "order"]);
     assert_eq!(facts[1]["fields"], json!({ "order_id": "W1001", "title": "保温杯 T500" }));
