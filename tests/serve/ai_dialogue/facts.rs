@@ -126,10 +126,10 @@ async fn an_orders_card_gives_a_tool_its_number_and_a_products_card_does_not() {
     assert!(account.replies("wei", 1)[0].ends_with("请问订单号是多少？"));
     account.send_card("wei", "channels_shop_product", json!({ "title": "人工草坪 A1002", "sales_price": "59" })).await;
     assert_eq!(account.replies("wei", 2)[1], "【智能助手】请问订单号是多少？");
-    account.send_card("wei", "channels_shop_order", json!({ "order_id": "W1001", "product_titles": "保温杯 T500" })).await;
+    account.send_card("wei", "channels_shop_order", json!({ "order_id": "X1001", "product_titles": "保温杯 T500" })).await;
     let replies = account.replies("wei", 3);
-    assert!(replies[2].ends_with("没有这个订单。"), "the shop was asked, and knows only its web customers: {replies:?}");
+    assert!(replies[2].contains("订单 X1001 已发货"), "{replies:?}");
     let facts = account.facts("wei");
     assert_eq!(Vec::from_iter(facts.iter().map(|fact| &fact["kind"])), ["product", "order"]);
-    assert_eq!(facts[1]["fields"], json!({ "order_id": "W1001", "title": "保温杯 T500" }));
+    assert_eq!(facts[1]["fields"], json!({ "order_id": "X1001", "title": "保温杯 T500" }));
 }

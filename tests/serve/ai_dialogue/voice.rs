@@ -102,8 +102,8 @@ async fn a_spoken_yes_confirms_no_write() {
     let node = setup.start().await;
     setup.speaks("wang", "I want a refund").await;
     row(&node, "wang", "text", "Which order");
-    setup.speaks("wang", "A1001").await;
-    row(&node, "wang", "text", "for order A1001?");
+    setup.speaks("wang", "X1001").await;
+    row(&node, "wang", "text", "for order X1001?");
     setup.speaks("wang", "Confirm").await;
     row(&node, "wang", "text", "you did not confirm");
     until("its transcript", || {

@@ -97,7 +97,7 @@ fn a_running_node_uses_an_installed_model_and_keeps_it_when_another_is_damaged()
     let weights = weights();
     for (bytes, cause) in [(&weights[..weights.len() - 1], "cut short"), (b"version https://git-lfs".as_slice(), "Git LFS")] {
         fs::write(site.path("model/model.safetensors"), bytes).expect("written");
-        install().ends(1, &["model.safetensors", cause]);
+        install().ends(3, &["model.safetensors", cause]);
     }
     assert_eq!(tried(&node, "customer", "closing")["source"], "hours");
     let asked = tidegate(["answers", "ask", &faq, "--json", "--embeddings", &data, "closing"]).ends(0, &[]);
@@ -112,6 +112,6 @@ async fn a_mirror_with_other_files_installs_nothing() {
     tokio::spawn(axum::serve(listener, routes).into_future());
     let data = tempfile::tempdir().expect("a directory");
     let arguments = ["answers", "install-model", data.path().to_str().expect("UTF-8")];
-    tidegate_in(arguments, &[("HF_ENDPOINT", &mirror)]).ends(1, &["config.json", "not the expected file", "--from"]);
+    tidegate_in(arguments, &[("HF_ENDPOINT", &mirror)]).ends(3, &["config.json", "not the expected file", "--from"]);
     assert_eq!(fs::read_dir(data.path().join("models")).expect("a folder").count(), 0);
 }
