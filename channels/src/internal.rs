@@ -33,6 +33,8 @@ pub use crate::verified::{VerifiedCustomer, verified_customer};
 pub use crate::web::agents::display_name;
 pub use crate::web::service::WebService;
 pub use crate::web::transcript_mail::{Callbacks, TRANSCRIPT_QUERY};
+#[cfg(feature = "client")]
+pub use crate::wechat::standin::controls::{MenuTaps, WorldControls};
 pub use percent_encoding::percent_decode_str;
 pub use tokio_tungstenite::tungstenite::handshake::derive_accept_key;
 

@@ -14,6 +14,7 @@ use std::io::Read;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tidegate_channels::auth::system_clock;
+use tidegate_channels::internal::WorldControls as _;
 use tidegate_channels::wechat::crypto::Key;
 use tidegate_channels::wechat::standin::{self, Standin, http, script};
 use tidegate_server::config::HttpSettings;

@@ -3,7 +3,7 @@
 use super::support::{Stand, soon};
 use crate::contract::providers::{delivery, heard};
 use serde_json::{Value, json};
-use tidegate_channels::internal::verified_customer;
+use tidegate_channels::internal::{WorldControls as _, verified_customer};
 use tidegate_channels::provider::Provider;
 use tidegate_channels::wechat::api::ApiError;
 use tidegate_channels::wechat::standin::world::Code;

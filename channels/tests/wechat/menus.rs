@@ -4,6 +4,7 @@ use super::support::{Stand, sealed, soon};
 use crate::contract::providers::{NOW_S, delivery};
 use crate::contract::support::{ACCOUNT, TENANT};
 use serde_json::json;
+use tidegate_channels::internal::{MenuTaps as _, WorldControls as _};
 use tidegate_channels::provider::Provider;
 use tidegate_channels::wechat::standin::world::Code;
 use tidegate_model::annotation::Annotation;

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tidegate_channels::auth::Clock;
+use tidegate_channels::internal::WorldControls as _;
 use tidegate_channels::provider::{Ports, Provider, event};
 use tidegate_channels::wechat::standin::{Kind, Standin};
 use tidegate_channels::wechat::{Bells, Kefu, KefuConfig, Official, OfficialConfig};

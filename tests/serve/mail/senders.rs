@@ -92,7 +92,7 @@ fn guests_who_verified_an_address_stay_with_its_holder_of_that_time() {
     change(&shop, "POST", &format!("{ann}/erase"), &json!({ "linked": true }));
     let mut left = texts(&shop);
     left.sort();
-    assert!(left.len() == 2 && left[0] == "Chat of Ben", "{left:?}");
+    assert_eq!(left, ["Ben\n\nMail", "Chat of Ben"]);
     change(&shop, "POST", &format!("{ben}/erase"), &json!({ "linked": true }));
     assert_eq!(texts(&shop), [""; 0]);
 }

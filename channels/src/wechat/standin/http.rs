@@ -6,6 +6,7 @@
 //! nothing: connections are held until the caller gives up.
 
 use super::Standin;
+use super::controls::MenuTaps as _;
 use super::world::Code;
 use axum::body::Bytes;
 use axum::extract::{Path, Query, Request, State};

@@ -6,6 +6,7 @@
 //! implementations of others, so that it and the adapter cannot be wrong together there.
 
 mod abilities;
+pub(crate) mod controls;
 pub mod http;
 pub mod pusher;
 pub mod script;
@@ -233,18 +234,6 @@ impl Standin {
         }
     }
 
-    /// A customer taps an entry of one of their menu messages; both count from 0. True when it exists and the account acknowledged it.
-    pub async fn tap(self: &Arc<Self>, from: &str, menu: usize, entry: usize) -> bool {
-        let Some(button) = self.world().taps(from, menu, entry, self.now_s()) else { return false };
-        match self.config.kind {
-            Kind::Official => {
-                let record = self.record(from, "text", [("Content", json!(button.content)), ("bizmsgmenuid", json!(button.id))]);
-                self.push(from, record).await
-            }
-            Kind::Kefu => self.ring(from, "text", json!({"content": button.content, "menu_id": button.id})).await,
-        }
-    }
-
     /// A customer sends a picture; true when the account acknowledged it.
     pub async fn show(self: &Arc<Self>, from: &str, media_type: &str, bytes: Vec<u8>) -> bool {
         let media_id = self.world().upload(media_type, bytes);
@@ -351,6 +340,19 @@ impl Standin {
             ("OpenKfId", json!(self.config.open_kfid)),
         ];
         self.push("sys", Record(record)).await
+    }
+}
+
+impl controls::MenuTaps for Standin {
+    async fn tap(self: &Arc<Self>, from: &str, menu: usize, entry: usize) -> bool {
+        let Some(button) = self.world().taps(from, menu, entry, self.now_s()) else { return false };
+        match self.config.kind {
+            Kind::Official => {
+                let record = self.record(from, "text", [("Content", json!(button.content)), ("bizmsgmenuid", json!(button.id))]);
+                self.push(from, record).await
+            }
+            Kind::Kefu => self.ring(from, "text", json!({"content": button.content, "menu_id": button.id})).await,
+        }
     }
 }
 

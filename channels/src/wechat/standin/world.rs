@@ -4,6 +4,7 @@
 //! platform's own code, a token that was taken back is refused until a new one is fetched, a page may be short and have more.
 
 use super::abilities::{Abilities, BAD_TYPE, Button, NO_SUCH_CALL};
+use super::controls::WorldControls;
 use serde_json::{Value, json};
 use std::collections::HashMap;
 
@@ -134,11 +135,6 @@ impl World {
         }
     }
 
-    /// Plays a mini-program instead of an official account.
-    pub fn play_mini_program(&mut self) {
-        self.abilities = Abilities::MiniProgram;
-    }
-
     /// Whether the account may call what follows `/cgi-bin/`.
     pub(super) fn offers(&mut self, path: &str) -> Result<(), Code> {
         if !self.abilities.has_call(path) {
@@ -159,28 +155,8 @@ impl World {
         code
     }
 
-    /// The paths and message types that were refused because this kind of account lacks them.
-    pub fn foreign_calls(&self) -> &[String] {
-        &self.foreign_calls
-    }
-
-    /// Makes every call fail whose path after `/cgi-bin/` begins with `prefix`. Without a code, all work again.
-    pub fn refuse_calls(&mut self, prefix: &str, code: Option<Code>) {
-        self.disabled = code.map(|code| (prefix.to_owned(), code));
-    }
-
-    /// Gives a customer another nickname than their id.
-    pub fn set_nickname(&mut self, who: &str, nickname: &str) {
-        self.customers.entry(who.to_owned()).or_default().nickname = Some(nickname.to_owned());
-    }
-
     pub(super) fn set_scene(&mut self, who: &str, scene: Value) {
         self.customers.entry(who.to_owned()).or_default().scene = Some(scene);
-    }
-
-    /// How many menu messages a phone shows.
-    pub fn menus(&self, who: &str) -> usize {
-        self.customers.get(who).map_or(0, |customer| customer.menus.len())
     }
 
     /// The customer taps an entry of a menu message; both count from 0. An official account may answer as after a click on its menu.
@@ -453,13 +429,34 @@ impl World {
         self.customers.entry(who.to_owned()).or_default().state = 3;
     }
 
-    /// WeCom puts a session into its own queue.
-    pub fn pool(&mut self, who: &str) {
-        self.customers.entry(who.to_owned()).or_default().state = 2;
-    }
-
     /// A session ends: an agent ends it in WeCom, or it lapses.
     pub fn end(&mut self, who: &str) {
         self.customers.entry(who.to_owned()).or_default().state = 4;
+    }
+}
+
+impl WorldControls for World {
+    fn play_mini_program(&mut self) {
+        self.abilities = Abilities::MiniProgram;
+    }
+
+    fn foreign_calls(&self) -> &[String] {
+        &self.foreign_calls
+    }
+
+    fn refuse_calls(&mut self, prefix: &str, code: Option<Code>) {
+        self.disabled = code.map(|code| (prefix.to_owned(), code));
+    }
+
+    fn set_nickname(&mut self, who: &str, nickname: &str) {
+        self.customers.entry(who.to_owned()).or_default().nickname = Some(nickname.to_owned());
+    }
+
+    fn menus(&self, who: &str) -> usize {
+        self.customers.get(who).map_or(0, |customer| customer.menus.len())
+    }
+
+    fn pool(&mut self, who: &str) {
+        self.customers.entry(who.to_owned()).or_default().state = 2;
     }
 }
