@@ -240,8 +240,9 @@ def test_models(reader, listen):
     reload(reader, api, "resources/ai/Assistant", "qwen2.5-vl")
     tested = api("resources/ai/Assistant/test", {})
     assert tested["ok"], tested
-    assert first == [("qwen2.5-7b-instruct", "Bearer a-key-for-the-mock", 0.2)]
-    assert second == [("qwen2.5-3b-instruct", None, None)] and vision == [("qwen2.5-vl-7b-instruct", None, None)]
+    # A language model is tested with two turns.
+    assert first == 2 * [("qwen2.5-7b-instruct", "Bearer a-key-for-the-mock", 0.2)]
+    assert second == 2 * [("qwen2.5-3b-instruct", None, None)] and vision == [("qwen2.5-vl-7b-instruct", None, None)]
     assert any("MiniLM" in model for model, _, _ in embeddings)
 
 

@@ -140,7 +140,8 @@ fn of_two_conditional_writes_at_two_nodes_exactly_one_succeeds() {
             1 => send(&stand, at, ("PATCH", &path), &current, json!({ "name": "Kept" })).status,
             _ => send(&stand, at, (other.0, &other.1), &current, Value::Null).status,
         };
-        assert!(matches!(race(&change), [200, 404 | 412]), "{other:?}");
+        let statuses = race(&change);
+        assert!(matches!(statuses, [200, 404 | 412]), "{other:?}: {statuses:?}");
         let now = stand.ask(0, "GET", &format!("{CUSTOMERS}/{own}"), &Value::Null);
         assert!(now.status == 404 || now.json()["state"] == "saved", "{}", now.text);
     }

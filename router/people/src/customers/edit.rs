@@ -330,8 +330,12 @@ impl Directory<'_> {
         let claim = || async {
             let customer =
                 Some(self.expected(customer, expected).await?).filter(Customer::is_saved).ok_or(Error::UnknownCustomer)?;
-            let id = customer.records[customer.named.0].stored.id;
-            self.change(id, |_| ()).map(|()| id)
+            let Record { stored, state, details } = &customer.records[customer.named.0];
+            if *state == RecordState::Saved {
+                // Encrypted anew, it has another ETag, so no other change under the same condition succeeds.
+                return self.save(Some(stored), details.clone(), stored.is_placeholder).await;
+            }
+            self.change(stored.id, |_| ()).map(|()| stored.id)
         };
         let id = self.changing(None, claim).await?;
         self.destroy_all(|| Ok(vec![self.index.record(id)?])).await?;
