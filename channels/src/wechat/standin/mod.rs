@@ -31,7 +31,7 @@ const ACKNOWLEDGEMENTS_MAX: usize = 1 << 20;
 /// Which kind of account it talks to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Kind {
-    /// An official account, or a mini-program after [`World::play_mini_program`].
+    /// An official account or mini-program.
     Official,
     /// WeCom's customer service.
     Kefu,
