@@ -17,7 +17,7 @@ fn limits(mock: &Standin) -> Vec<(Option<u64>, Option<u64>)> {
     mock.seen().iter().map(|request| (request["max_tokens"].as_u64(), request["max_completion_tokens"].as_u64())).collect()
 }
 
-pub fn error(status: u16, error: Value) -> Play {
+pub(crate) fn error(status: u16, error: Value) -> Play {
     Play::ErrorBody { status, body: json!({ "error": error }).to_string() }
 }
 
