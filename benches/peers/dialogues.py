@@ -228,7 +228,9 @@ def play(node: Node, chat: int, lines: list[Line], entries: dict[str, str], spli
             messages = [unmasked(part) for text in texts for part in (BETWEEN_MESSAGES.split(text) if splits else [text])]
             items = customer.say(messages)
             turns.append(classified(chat, len(turns) + 1, before[-CONTEXT_LINES:], messages, items, entries))
-            if turns[-1].hand_over or turns[-1].exit:
+            if turns[-1].exit:
+                customer = None
+            elif turns[-1].hand_over:
                 customer.leave()
                 customer = None
         before += [f"{side}: {unmasked(text)}" for text in texts]

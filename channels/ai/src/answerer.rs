@@ -13,6 +13,7 @@ use std::time::Duration;
 use tidegate_answers::dialogue::{Found, Mode};
 use tidegate_answers::internal::{
     CHOICES_MAX, EntryRef, Excerpt, Formula, Matches, Meanings, entries, entry_texts, follow_up, has_subject, match_entries,
+    other_matters,
 };
 use tidegate_model::port::BoxFuture;
 use tidegate_model_client::assist::{Costly, SOURCES_MAX, summary};
@@ -103,6 +104,14 @@ impl Answerer {
         matches.nearest = first_then(meant, std::mem::take(&mut matches.nearest)).collect();
     }
 
+    /// What else the message raises, unless it only puts the same question in other words.
+    async fn other_matter(&self, answered: EntryRef<'_>, text: &str) -> Option<String> {
+        let rest = Some(other_matters(self.faqs.all(), answered.entry, text).join(" ")).filter(|rest| !rest.is_empty())?;
+        let ([meanings, _], _) = self.meanings(&rest).await;
+        let sure = match_entries(self.faqs.all(), &rest, meanings.as_ref(), 0).sure;
+        sure.is_none_or(|sure| sure.entry.id != answered.entry.id).then_some(rest)
+    }
+
     /// Puts the best sources of the earlier question before a model again, since "any exceptions?" names none.
     async fn keep_sources<'a>(&'a self, earlier: &str, matches: &mut Matches<'a>, passages: &mut Vec<Excerpt>) {
         if let Some(entry) = match_entries(self.faqs.all(), earlier, None, 1).nearest.first() {
@@ -140,7 +149,8 @@ impl Answerer {
         let earlier = earlier_question(question);
         self.read_in_context(question, earlier, &mut matches);
         if let Some(sure) = matches.sure {
-            return Ok(Answer { finding: Finding::Entry(FaqAnswer::of(sure)), ..answer });
+            let other_matter = self.other_matter(sure, text).await;
+            return Ok(Answer { finding: Finding::Entry(FaqAnswer::of(sure)), other_matter, ..answer });
         }
         let mut passages = Vec::new();
         if is_agent || self.writer.is_some() {

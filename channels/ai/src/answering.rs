@@ -70,6 +70,8 @@ pub enum Matching {
 pub struct Answer {
     /// What can be said.
     pub finding: Finding,
+    /// The part of the message that the finding's entry does not answer.
+    pub other_matter: Option<String>,
     /// Related internal passages. Empty for a customer.
     pub internal: Vec<InternalExcerpt>,
     /// How it was compared.

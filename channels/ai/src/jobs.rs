@@ -50,6 +50,8 @@ pub(crate) enum Job {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Output {
     Answer(Found, Option<Action>),
+    /// An entry, and the part of the message that it does not answer.
+    PartOfAnswer(FaqAnswer, String),
     /// No sure answer, and the entries that may be meant.
     Unsure(Vec<FaqAnswer>),
     /// A model's proposal, and everything whose mode applies to it.
@@ -78,7 +80,10 @@ pub(crate) async fn ask(
 ) -> Result<(Output, u32), Fault> {
     let answer = timeout(mind.timeout(), mind.answer(question.clone(), Audience::Customer)).await.map_err(|_| Fault::Slow)??;
     let output = match answer.finding {
-        Finding::Entry(entry) => return Ok((Output::Answer(entry.found, entry.action), answer.tokens)),
+        Finding::Entry(entry) => match answer.other_matter {
+            Some(rest) => return Ok((Output::PartOfAnswer(entry, rest), answer.tokens)),
+            None => return Ok((Output::Answer(entry.found, entry.action), answer.tokens)),
+        },
         Finding::Written(found, _) | Finding::Passage(found, _) => Output::of(Some(found)),
         Finding::Choices(entries) => Output::Unsure(entries),
         Finding::Denied => return Ok((Output::HandOver(Reason::Misses), answer.tokens)),

@@ -37,6 +37,13 @@ const SECTIONS: [(&str, Act); 7] = [
 ];
 const QUESTION_WORDS: [&str; 16] =
     ["who", "what", "when", "where", "why", "how", "which", "谁", "什么", "啥", "哪", "怎么", "怎样", "如何", "多少", "多久"];
+/// What else makes a sentence a question or a wish: particles, verbs that are asked about, and openings.
+const ASKING_SIGNS: [&str; 23] = [
+    "?", "吗", "么", "嘛", "呢", "咋", "几", "是否", "能否", "可否", "还是", "请问", "想", "要", "帮", "麻烦", "申请", "可以",
+    "能", "please", "want", "need", "like to",
+];
+const AUXILIARIES: [&str; 14] =
+    ["am", "is", "are", "was", "do", "does", "did", "has", "have", "can", "could", "will", "would", "should"];
 /// The best act's least lead over [`Act::Question`].
 const LEAD_MIN: f32 = 0.25;
 /// The largest share of a text that the examples may lack.
@@ -74,4 +81,19 @@ pub fn has_question_word(text: &str) -> bool {
     let plain = plain(text);
     let mut words = plain.split(|letter: char| !letter.is_ascii_alphabetic());
     words.any(|word| QUESTION_WORDS.contains(&word)) || QUESTION_WORDS.iter().any(|word| !word.is_ascii() && plain.contains(word))
+}
+
+/// Whether a message is worded as a question or a wish, and does not only state something.
+pub(crate) fn asks(text: &str) -> bool {
+    let plain = plain(text);
+    let letters: Vec<char> = plain.chars().collect();
+    has_question_word(text)
+        || ASKING_SIGNS.iter().any(|sign| plain.contains(sign))
+        || letters.windows(3).any(|three| three[0] == three[2] && matches!(three[1], '不' | '没'))
+        || plain.split([',', '.', '!']).any(opens_question)
+}
+
+/// Whether an English clause in lower case begins as a question does.
+pub(crate) fn opens_question(clause: &str) -> bool {
+    clause.split(' ').next().is_some_and(|word| AUXILIARIES.contains(&word) || QUESTION_WORDS.contains(&word))
 }

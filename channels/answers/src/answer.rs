@@ -180,9 +180,19 @@ impl Answers {
         self.subjects[entry].get_or_init(|| Subject::new(questions.map(|question| self.words.applied(question))))
     }
 
+    /// What the entry is about, if it is this FAQ's.
+    pub(crate) fn subject_of(&self, entry: &Entry) -> Option<&Subject> {
+        Some(self.subject(self.faq.entries().iter().position(|own| std::ptr::eq(own, entry))?))
+    }
+
+    /// The text as a [`Subject`] takes it: plain, and with synonyms folded.
+    pub(crate) fn plain(&self, text: &str) -> String {
+        self.words.applied(text)
+    }
+
     /// If the entry is this FAQ's and has all that `text` is about: how many of its key words `earlier` has, and `text` lacks.
     pub(crate) fn continues(&self, entry: &Entry, earlier: &str, text: &str) -> Option<usize> {
-        let subject = self.subject(self.faq.entries().iter().position(|own| std::ptr::eq(own, entry))?);
+        let subject = self.subject_of(entry)?;
         let text = self.words.applied(text);
         let both = format!("{},{text}", self.words.applied(earlier));
         subject.covers(&text).then(|| subject.key_words_in(&both) - subject.key_words_in(&text))

@@ -5,7 +5,9 @@ pub use crate::review::coaching::{Coaching, coaching};
 pub use crate::act::{Act, has_question_word};
 pub use crate::faq::action::{Action, actions, add_entries};
 pub use crate::formula::Formula;
-pub use crate::matching::{CHOICES_MAX, EntryRef, Matches, entries, entry_texts, follow_up, has_subject, match_entries};
+pub use crate::matching::{
+    CHOICES_MAX, EntryRef, Matches, entries, entry_texts, follow_up, has_subject, match_entries, other_matters,
+};
 pub use crate::passages::{Document, Excerpt, Passage, PassageIndex, Splitter};
 pub use crate::rank::{Meanings, Thresholds, Vector};
 pub use crate::steering::{ANYTHING_ELSE, DID_YOU_MEAN, GOODBYE, HOW_CAN_I_HELP, NO_ANSWER, Steering};

@@ -1,10 +1,12 @@
 //! Matches a question with several FAQs: the entry that surely answers it, or the entries to choose from.
 
+use crate::act::{Act, asks, has_question_word, opens_question};
 use crate::answer::Answers;
 use crate::faq::Entry;
 use crate::faq::action::Action;
+use crate::formula::Formula;
 use crate::rank::{Meanings, best};
-use crate::subject::{denies, has_content};
+use crate::subject::{content_features, denies, has_content};
 use crate::text::{is_han, plain};
 use std::sync::Arc;
 
@@ -16,6 +18,10 @@ const CHOICE_SHARE_MIN: f64 = 0.4;
 const FOLLOW_UP_ROWS: usize = 4;
 /// More phrasings hardly move an entry's mean vector.
 const EMBEDDED_PHRASINGS_MAX: usize = 16;
+/// What opens a further matter.
+const ADDITIONS: [&str; 8] = ["also", "and also", "by the way", "btw", "另外", "还有", "顺便", "对了"];
+/// A question with fewer content words is no matter of its own.
+const MATTER_WORDS_MIN: usize = 2;
 
 /// An entry, with what its FAQ says about it besides.
 #[derive(Clone, Copy, Debug)]
@@ -107,7 +113,13 @@ pub fn match_entries<'a>(faqs: &'a [Arc<Answers>], text: &str, meanings: Option<
         let lead = first.score - rival.map_or(0.0, |rival| rival.score);
         let is_clear = cosine >= meanings.thresholds.answer_similarity && lead >= meanings.thresholds.answer_lead;
         let is_agreed = by_words.is_some_and(|found| std::ptr::eq(found.entry, first.found.entry));
-        matches.sure = (is_agreed || (is_clear && !is_excluded)).then_some(first.found);
+        // A model finds the topic. A report of mouldy tea has the topic of "how do I store tea?", and is not answered by it.
+        let is_answerable = || {
+            let is_covered =
+                faqs.iter().any(|faq| faq.subject_of(first.found.entry).is_some_and(|own| own.covers(&faq.plain(text))));
+            is_covered || asks(text) && !matches!(Act::of(text), Act::Complaint | Act::Danger | Act::Person | Act::Satisfied)
+        };
+        matches.sure = (is_agreed || is_clear && !is_excluded && by_words.is_none() && is_answerable()).then_some(first.found);
         matches.similarity = Some((cosine, lead));
     }
     for one in ranked.iter().filter(|one| one.is_related && !is_excluded && one.score >= CHOICE_SHARE_MIN * first.score) {
@@ -118,6 +130,42 @@ pub fn match_entries<'a>(faqs: &'a [Arc<Answers>], text: &str, meanings: Option<
     matches.is_denied = matches.sure.or(matches.choices.first().copied()).is_some_and(|found| is_denied(text, found.entry));
     matches.sure = matches.sure.filter(|_| !matches.is_denied);
     matches
+}
+
+/// The clauses of a message that raise something of their own, which `entry` does not answer. Mere background is left out.
+pub fn other_matters<'t>(faqs: &[Arc<Answers>], entry: &Entry, text: &'t str) -> Vec<&'t str> {
+    let Some((faq, subject)) = faqs.iter().find_map(|faq| Some((faq, faq.subject_of(entry)?))) else { return Vec::new() };
+    let mut clauses: Vec<&str> = clauses(text).filter(|clause| has_subject(clause) && Formula::of(clause).is_none()).collect();
+    let answered = clauses.iter().enumerate().rev().max_by_key(|(_, clause)| (subject.words_in(&faq.plain(clause)), asks(clause)));
+    if let Some((at, _)) = answered {
+        clauses.remove(at);
+    }
+    let stands_alone = |clause: &str| {
+        let plain = plain(clause);
+        ADDITIONS.iter().any(|word| plain.starts_with(word))
+            || matches!(Act::of(clause), Act::Complaint | Act::Danger | Act::Request)
+            || faqs.iter().any(|faq| faq.ask(clause).sure)
+            // "What should I do?" and "is that right?" only go on from their neighbour.
+            || (has_question_word(clause) || plain.ends_with(['?', '吗'])) && content_features(&plain).1.len() >= MATTER_WORDS_MIN
+    };
+    clauses.retain(|clause| subject.is_missed_by(&faq.plain(clause)) && stands_alone(clause));
+    clauses
+}
+
+/// Each with the sign that ends it. A point or a comma inside a number or an address ends nothing.
+fn clauses(text: &str) -> impl Iterator<Item = &str> {
+    let mut starts = vec![0];
+    for (at, sign) in text.char_indices() {
+        let next = at + sign.len_utf8();
+        let is_inside = text[next..].starts_with(|letter: char| letter.is_ascii_alphanumeric());
+        let is_pause = sign == ' ' && text[..at].ends_with(is_han) && text[next..].starts_with(is_han);
+        let is_joint = sign == ' ' && text[next..].strip_prefix("and ").is_some_and(opens_question);
+        if "，。；！？\n".contains(sign) || ",.;!?".contains(sign) && !is_inside || is_pause || is_joint {
+            starts.push(next);
+        }
+    }
+    starts.push(text.len());
+    (1..starts.len()).map(move |at| text[starts[at - 1]..starts[at]].trim_matches([' ', '\n', ',', '，']))
 }
 
 /// Whether a text says what it is about.

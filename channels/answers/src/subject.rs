@@ -86,6 +86,11 @@ impl Subject {
         content(&words(plain)).all(|word| self.known.contains(&word))
     }
 
+    /// How many content words of a plain text the phrasings have.
+    pub(crate) fn words_in(&self, plain: &str) -> usize {
+        content(&words(plain)).filter(|word| self.known.contains(word)).count()
+    }
+
     /// How many content words of a plain text are among the key words.
     pub(crate) fn key_words_in(&self, plain: &str) -> usize {
         let words: BTreeSet<Word> = content(&words(plain)).collect();

@@ -89,6 +89,21 @@ async fn a_message_is_read_in_its_conversation() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn each_matter_of_a_message_gets_a_reply() {
+    let shop = Shop::start("http");
+    let site = shop_with_faqs(&shop);
+    let node = site.start();
+    for (message, first, second) in [
+        ("How much is delivery? Also one tin was missing.", "free from 30", "1. Something is missing"),
+        ("什么时候发货？另外杯子是碎的", "48 小时内发货", "人工"),
+    ] {
+        let mut customer = Customer::visitor(&node).await;
+        customer.asks(&node, message, first).await;
+        customer.hears(&node, second).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_look_up_stays_open_for_another_order_number() {
     let shop = Shop::start("http");
     let site = shop_with_faqs(&shop);
@@ -97,6 +112,10 @@ async fn a_look_up_stays_open_for_another_order_number() {
     assert!(reply.contains("订单 A1001 已发货"), "{reply}");
     wei.asks(&node, "那A1002呢", "订单 A1002").await;
     wei.asks(&node, "帮我查一下订单 iPhone15", "订单号是多少").await;
+    wei.asks(&node, "我要退款", "订单").await;
+    wei.asks(&node, "运费多少钱", "包邮").await;
+    wei.asks(&node, "我要退款", "订单").await;
+    wei.asks(&node, "算了不退了", "还有什么可以帮您").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -158,4 +177,9 @@ async fn only_a_customer_whose_last_question_was_answered_counts_as_contained() 
     let counts = ["ai_contained", "ai_confirmed", "ai_assumed", "ai_unanswered"].map(|name| &total[name]);
     assert_eq!(json!(counts), json!([3, 1, 2, 4]));
     assert_eq!(report("responses")["total"]["ai_resolution_count"], 3);
+
+    let (waiting, _) = converse(&node, Customer::visitor(&node).await, "转人工").await;
+    waiting.handed_over(&node);
+    let total = until("the hand-over", || Some(report("queues")["total"].take()).filter(|total| total["ai_handled"] == 8));
+    assert_eq!(json!([total["open"], total["ai_containment"]]), json!([1, 0.375]));
 }

@@ -66,7 +66,8 @@ impl Status {
 
 impl Talk {
     pub(super) fn log_turn(&mut self, kind: TurnKind) {
-        self.status = self.status.after(kind);
+        let is_half_answered = self.heard.front().is_some_and(|rest| rest.n == self.progress.handled);
+        self.status = if is_half_answered { Status::Owed } else { self.status.after(kind) };
         if self.logs_turns {
             let annotation = if self.status == Status::Answered { Annotation::AiAnswered } else { Annotation::AiUnanswered };
             let body = json!({ "kind": kind, "status": self.status, "handled": self.progress.handled });

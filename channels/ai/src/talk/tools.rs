@@ -7,13 +7,15 @@ use crate::choices::{Choices, Chosen, escape_markdown};
 use crate::services::{ToolInfo, ToolOutcome, ToolRequest};
 use serde_json::{Map, Value};
 use tidegate_answers::internal::form::{Event, State};
-use tidegate_answers::internal::{ANYTHING_ELSE, has_subject};
+use tidegate_answers::internal::{ANYTHING_ELSE, has_question_word, has_subject};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::output::{HandOverReason, Item};
 use tidegate_model::port::TranscriptItem;
 
 const REFUSALS_MAX: u8 = 2;
 const CANCEL: [&str; 6] = ["cancel", "stop", "never mind", "取消", "算了", "退出"];
+/// These withdraw the request whatever follows. "Cancel …" may name the tool's own action.
+const NEVER_MIND: [&str; 2] = ["never mind", "算了"];
 const NOT_UNDERSTOOD: [&str; 2] =
     ["Sorry, I did not understand. You can also reply \"cancel\".", "抱歉，我没有理解。您也可以回复“取消”。"];
 const ONE_AT_A_TIME: [&str; 2] =
@@ -139,10 +141,15 @@ impl Talk {
         let request = ToolRequest { tool: name, arguments: known.collect(), cause: self.progress.handled };
         self.progress.has_guessed = has_one_code && !request.arguments.is_empty();
         if let Some(other) = other_code(&tool, &request, opening) {
-            let hint = self.pick(ONE_AT_A_TIME).replace("CODE", &escape_markdown(&other));
+            let hint = self.one_at_a_time(&other);
             self.preface = Some(self.preface.take().map(|preface| preface + "\n").unwrap_or_default() + &hint);
         }
         self.collect(&tool, request, false);
+    }
+
+    /// Tells the customer to bring this up again.
+    pub(super) fn one_at_a_time(&self, other: &str) -> String {
+        self.pick(ONE_AT_A_TIME).replace("CODE", &escape_markdown(other))
     }
 
     /// Repeats the last read if the text says no more than another code, as "and A1002?" does.
@@ -185,12 +192,14 @@ impl Talk {
         let value = asked
             .filter(|one| may_read(one.is_code))
             .and_then(|one| Some((one.name.clone(), (one.read)(message.argument(one.is_code)?)?)));
-        if value.is_none() && is_answer && message.text.contains(['?', '？']) {
+        let is_question = message.text.contains(['?', '？']) || has_question_word(&message.text) && has_subject(&message.text);
+        if value.is_none() && is_answer && is_question {
             return;
         }
         self.pop();
         let bare = message.text.trim_matches(|sign: char| !sign.is_alphanumeric()).to_lowercase();
-        if is_answer && !message.is_label() && CANCEL.contains(&bare.as_str()) {
+        let gives_up = value.is_none() && NEVER_MIND.iter().any(|words| bare.starts_with(words));
+        if is_answer && !message.is_label() && (CANCEL.contains(&bare.as_str()) || gives_up) {
             return self.withdraw();
         }
         let is_miss = value.is_none() && message.chosen != Some(Chosen::Stale) && !message.is_card();

@@ -231,6 +231,8 @@ impl Talk {
                 let text = self.pop();
                 self.act(&text, found, action, &Map::new(), modes);
             }
+            Output::PartOfAnswer(..) if self.is_mail() => self.give_up_on_oldest(Reason::Misses),
+            Output::PartOfAnswer(entry, rest) => self.answer_part(entry, rest, modes),
             Output::Proposal(act, all) => {
                 let text = self.pop();
                 if let Some(strictest) = all.into_iter().max_by_key(|found| modes.of(found)) {
@@ -266,6 +268,22 @@ impl Talk {
                 self.after_confirmation(outcome);
             }
         }
+    }
+
+    /// Answers one matter of the oldest message. The rest gets a turn of its own.
+    fn answer_part(&mut self, FaqAnswer { mut found, action, .. }: FaqAnswer, rest: String, modes: &Modes) {
+        let n = self.heard[0].n;
+        let text = self.pop();
+        if action.is_some() {
+            // The tool or the form would take the rest for an answer to its question.
+            let hint = self.one_at_a_time(&format!("“{}”", rest.chars().take(LABEL_CHARS_MAX).collect::<String>()));
+            found.text = format!("{}\n{hint}", found.text).trim_start().to_owned();
+        } else {
+            // Two replies to one message can be told apart after a restart only by their checkpoints.
+            self.keeps_progress = true;
+            self.heard.push_front(Message { n, text: rest, content: Content::Text, chosen: None, is_unclear: false, fact: None });
+        }
+        self.act(&text, found, action, &Map::new(), modes);
     }
 
     fn give_up_on_oldest(&mut self, reason: Reason) {

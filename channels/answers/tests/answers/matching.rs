@@ -3,7 +3,9 @@
 use std::sync::Arc;
 use tidegate_answers::answer::Answers;
 use tidegate_answers::faq::{Faq, Format};
-use tidegate_answers::internal::{Action, Document, Meanings, PassageIndex, Splitter, Thresholds, Vector, entries, match_entries};
+use tidegate_answers::internal::{
+    Action, Document, Meanings, PassageIndex, Splitter, Thresholds, Vector, entries, match_entries, other_matters,
+};
 
 fn learnt(text: &str, format: Format) -> Arc<Answers> {
     Arc::new(Answers::new(Faq::read(text.as_bytes(), format).expect("a FAQ").0))
@@ -35,13 +37,34 @@ fn embeddings_answer_only_with_a_lead_and_in_the_language_of_the_question() {
         let found = match_entries(&faqs, text, Some(&meanings), 8);
         (found.sure.map(|sure| sure.entry.answer.as_str()), found.choices.len())
     };
-    assert_eq!(ask("cash", &[0.9, 0.1, 0., 0.]), (Some("a"), 1));
-    assert_eq!(ask("现金", &[0.9, 0.1, 0., 0.]), (Some("c"), 1));
-    assert_eq!(ask("cash", &[0.7, 0.65, 0., 0.]), (None, 2), "no lead");
-    assert_eq!(ask("cash", &[0.2, 0., 0., 0.9]), (None, 0), "not similar");
+    assert_eq!(ask("cash?", &[0.9, 0.1, 0., 0.]), (Some("a"), 1));
+    assert_eq!(ask("现金呢", &[0.9, 0.1, 0., 0.]), (Some("c"), 1));
+    assert_eq!(ask("cash?", &[0.7, 0.65, 0., 0.]), (None, 2), "no lead");
+    assert_eq!(ask("cash?", &[0.2, 0., 0., 0.9]), (None, 0), "not similar");
     assert_eq!(ask("jobs", &[0.6, 0., 0.8, 0.]), (None, 0), "nearer to what stays unanswered");
-    assert_eq!(ask("cash", &[1., 0.]), (None, 0), "another model's vector");
+    assert_eq!(ask("cash?", &[1., 0.]), (None, 0), "another model's vector");
     assert_eq!(ask("parking?", &[1., 0., 0., 0.]).0, Some("b"), "an entry's own phrasing");
+    for report in ["The notes were torn", "钱都发霉了", "it arrived broken, what now?"] {
+        assert_eq!(ask(report, &[0.9, 0.1, 0., 0.]), (None, 1), "{report} has the entry's topic, and asks something else");
+    }
+}
+
+#[test]
+fn a_second_matter_is_told_from_background() {
+    let faqs = [include_str!("../../../../examples/faq/shop.en.toml"), include_str!("../../../../examples/faq/shop.zh.toml")];
+    let faqs = faqs.map(|text| learnt(text, Format::Toml));
+    for (asked, message, expected) in [
+        ("怎么退货", "怎么退货？另外杯子是碎的", Some("另外杯子是碎的")),
+        ("退款多久到账", "退款几天能到，还有我地址填错了", Some("还有我地址填错了")),
+        ("什么时候发货", "怎么开发票 什么时候发货", Some("怎么开发票")),
+        ("什么时候发货", "你好，我昨晚下的单，什么时候发货？谢谢", None),
+        ("How much is delivery?", "How much is delivery? Please delete my account.", Some("Please delete my account.")),
+        ("How much is delivery?", "How much is delivery and can I get an invoice?", Some("and can I get an invoice?")),
+        ("How much is delivery?", "Hi, I live in Leeds. How much is delivery for 1,200.50 g?", None),
+    ] {
+        let entry = match_entries(&faqs, asked, None, 0).sure.expect(asked).entry;
+        assert_eq!(other_matters(&faqs, entry, message), Vec::from_iter(expected), "{message}");
+    }
 }
 
 #[test]
