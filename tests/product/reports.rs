@@ -28,7 +28,7 @@ const SUMS: [Column; 17] = [
     ("abandoned_in_menu", |c| (c.outcome == Some("abandoned_in_menu")).into()),
     ("dialled", |c| is_dialled(c).into()),
     ("connected", |c| (is_dialled(c) && c.not_connected.is_none()).into()),
-    ("ai_handled", |c| (c.outcome.is_some() && c.ai_answers > 0).into()),
+    ("ai_handled", |c| ((c.outcome.is_some() || c.transfers > 0) && c.ai_answers > 0).into()),
     ("ai_contained", |c| (is_offered(c) && c.ai_answers > 0 && c.transfers == 0).into()),
     ("ai_confirmed", |c| (is_offered(c) && c.ai_answers > 0 && c.transfers == 0 && c.outcome == Some("served")).into()),
 ];

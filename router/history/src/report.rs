@@ -380,7 +380,7 @@ impl Builder<'_> {
         let sql = format!(
             "SELECT {subject}, began_ms, ticket_due_ms, ended_ms, outcome, requested_ms, assigned_ms, queue, automation, returned_ms,
                     solved, satisfied, recommends, disposition, reason, direction, is_call, is_waiting,
-                    {WAS_ANSWERED}, {BEGAN_ANSWERED}, account, {part}, closed_by_timer, by_ai
+                    {WAS_ANSWERED}, {BEGAN_ANSWERED}, account, {part}, closed_by_timer, by_ai, by_human
              FROM contact WHERE {}",
             wanted.sql
         );
@@ -402,7 +402,12 @@ impl Builder<'_> {
             let has_entered = row.optional(5).or(row.optional(6)).is_some();
             let is_scheduled = direction == Direction::Inbound && !queue.is_none() && !has_entered;
             if has_rest && !is_scheduled {
-                self.add(began, subject, |metrics| metrics.open += 1);
+                // Customers wait longer for people than for the AI agent, so ended contacts alone would flatter its containment.
+                let has_left_ai = direction == Direction::Inbound && row.int(27) > 0 && row.int(28) + row.int(17) > 0;
+                self.add(began, subject, |metrics| {
+                    metrics.open += 1;
+                    metrics.judged.containment.had += u64::from(has_left_ai);
+                });
             }
             return;
         };

@@ -40,6 +40,8 @@ struct Thread {
     /// Who has had the open contact.
     machine: bool,
     person: bool,
+    /// Whether a machine has passed the contact on, and it is still open.
+    is_handed_over: bool,
     /// Whether it began as a call.
     is_call: bool,
     is_outbound: bool,
@@ -269,6 +271,7 @@ impl Book {
                 thread.until(at);
                 if by_machine && !thread.is_outbound {
                     thread.had.why = why;
+                    thread.is_handed_over = true;
                     self.hand_overs.take(why);
                 }
             }
@@ -362,6 +365,7 @@ impl Book {
         self.now = self.now.max(record.ended_at);
         let mut thread = self.threads.get(&record.conversation).copied().unwrap_or_default();
         thread.until(record.ended_at);
+        self.threads.entry(record.conversation).and_modify(|thread| thread.is_handed_over = false);
         if let Some(due) = thread.due {
             if record.exit == Exit::Served {
                 self.orders.in_time.take(record.ended_at <= due);
@@ -438,6 +442,9 @@ impl Book {
             all.tally.merge(&sums.tally);
             all.judged.add(&sums.judged);
         }
+        // Ended contacts alone would flatter the containment. An open contact's class is not known yet.
+        let handed_over = self.threads.values().filter(|thread| thread.is_handed_over && (thread.waits || thread.person));
+        all.judged.containment.had += handed_over.count() as u64;
         let classes = classes.into_iter().map(|(class, sums)| OfClass { class: named(class), figures: sums.figures() }).collect();
         Report {
             cut_short: self.cut_short,

@@ -48,7 +48,11 @@ fn state_s<const STATE: usize>(metrics: &Metrics) -> Option<f64> {
 
 const OF_CONTACTS: [Column; 10] = [
     ("contacts", "Ended contacts that began in the interval, without tickets.", Count(|m| m.counts.contacts)),
-    ("open", "Contacts that began in the interval and have not ended. No other column counts them.", Count(|m| m.open)),
+    (
+        "open",
+        "Contacts that began in the interval and have not ended. Only `ai_handled` counts some of them too.",
+        Count(|m| m.open),
+    ),
     ("tickets", "Tickets that began in the interval. No other column counts them.", Count(|m| m.tickets)),
     ("offered", "Contacts that asked for an agent.", Count(|m| m.counts.offered)),
     ("answered", "Offered contacts that an agent had until they ended.", Count(|m| m.counts.served)),
@@ -85,7 +89,11 @@ const OF_HANDLING: [Column; 7] = [
 ];
 
 const OF_OUTCOMES: [Column; 6] = [
-    ("ai_handled", "Contacts that a bot or an AI agent had.", Count(|m| m.judged.containment.had)),
+    (
+        "ai_handled",
+        "Contacts that a bot or an AI agent had. Those that an AI agent has handed over count while still open.",
+        Count(|m| m.judged.containment.had),
+    ),
     ("ai_contained", "Of those, answered and ended without a human agent.", Count(|m| m.judged.containment.contained)),
     (
         "ai_containment",
