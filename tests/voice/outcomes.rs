@@ -99,3 +99,27 @@ fn the_desk_has_the_earlier_calls_of_a_number_and_none_of_a_withheld_one() {
         centre.is_clean();
     }
 }
+
+#[test]
+fn the_desk_has_no_calls_of_a_numbers_former_holder() {
+    let mut agent = Phone::new(AGENT);
+    let centre = Centre::open("", &phones(&[agent.uri()]));
+    let phone = || Phone { local: "<sip:+12125550131@carrier.example>;tag=1".into(), ..Phone::new(CALLER) };
+    let call = || {
+        centre.call_from(phone()).hangs_up();
+        centre.is_clean();
+        centre.conversation()
+    };
+    assert_eq!(centre.post("customers", &json!({ "phones": ["+12125550131"], "external_ids": ["pia"] })).status, 201);
+    call();
+    let edited =
+        centre.node.admin_request("PATCH", "/v1/tenants/1/customers/pia", Site::ADMIN, "application/json", r#"{"phones":[]}"#);
+    assert_eq!(edited.status, 200, "{}", edited.text);
+    let own = call();
+    centre.ready(1);
+    let _caller = centre.call_from(phone());
+    agent.answers();
+    let path = format!("/v1/desk/history?conversation={}", centre.first(1, "claims")["conversation"].as_str().expect("an id"));
+    let others = centre.node.admin_request("GET", &path, centre.token(1), "", "").json()["others"].take();
+    assert_eq!(json!([others[0]["conversation"], others[1]]), json!([own, null]));
+}

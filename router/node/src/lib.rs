@@ -32,7 +32,7 @@ pub mod internal {
     pub use crate::node::erase::{erase_conversation, tickets_in};
     pub use crate::node::lifecycle::{recheck_connections, refuse_inactive_with};
     pub use crate::node::removal::{delete_state, remove_stored};
-    pub use crate::node::seat_views::watch_with_lists;
+    pub use crate::node::seat_views::{separate_holders_with, watch_with_lists};
     pub use crate::node::sent::report_sent_to;
     pub use crate::node::tenants::can_reserve_conversations;
     pub use crate::node::transfer::{ReadOtherShard, former_events, keep_policy_text, read_other_shards_with};

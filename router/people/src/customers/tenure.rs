@@ -165,6 +165,21 @@ impl Directory<'_> {
         })
     }
 
+    /// When a customer id left its holders, in milliseconds.
+    pub async fn holder_changes(&self, id: CustomerId) -> Result<Vec<u64>, Error> {
+        let handle = Handle::Customer(id);
+        let mut ends = Vec::new();
+        for holder in self.former_holders(handle).await? {
+            ends.extend(self.ended_periods(&holder, handle).iter().map(|period| *period.end()));
+        }
+        if let Some(record) = self.index.record_of(handle)? {
+            let holder = self.open(record, None).await?;
+            let held = holder.records.iter().flat_map(|record| &record.details.held);
+            ends.extend(held.filter(|held| self.handle(&held.identity) == handle).filter_map(|held| held.taken_over_ms));
+        }
+        Ok(ends)
+    }
+
     /// Whether the links of these conversations reach across a time at which one of the linked addresses changed hands. The proof of
     /// an address is the same for all its holders.
     pub(super) async fn links_join_holders(&self, conversations: Vec<ConversationId>) -> Result<bool, Error> {
@@ -178,15 +193,8 @@ impl Directory<'_> {
             threads.into_iter().map(|thread| customer_of(keys, tenant, thread)).collect::<Result<BTreeSet<_>, _>>()
         });
         let mut ends = BTreeSet::new();
-        for handle in ids.await?.into_iter().flatten().filter(|id| !id.is_none()).map(Handle::Customer) {
-            for holder in self.former_holders(handle).await? {
-                ends.extend(self.ended_periods(&holder, handle).iter().map(|period| *period.end()));
-            }
-            if let Some(record) = self.index.record_of(handle)? {
-                let holder = self.open(record, None).await?;
-                let held = holder.records.iter().flat_map(|record| &record.details.held);
-                ends.extend(held.filter(|held| self.handle(&held.identity) == handle).filter_map(|held| held.taken_over_ms));
-            }
+        for id in ids.await?.into_iter().flatten().filter(|id| !id.is_none()) {
+            ends.extend(self.holder_changes(id).await?);
         }
         for end in ends {
             let before = Tenure { periods: vec![0..=end], has_other_holder: true, doubtful_before_ms: 0 };

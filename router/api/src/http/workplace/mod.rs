@@ -107,6 +107,21 @@ impl Api {
         self.people().attach_documents(Arc::clone(&parts.documents), parts.sign_in, parts.totp_key);
         let documents = Arc::clone(&parts.documents);
         tidegate_node::internal::watch_with_lists(self.cells(), move |tenant, seat| mentions::version(&documents, tenant, seat));
+        let api = Arc::downgrade(&self.inner);
+        tidegate_node::internal::separate_holders_with(self.cells(), move |tenant, customer| {
+            let api = api.upgrade();
+            Box::pin(async move {
+                let api = api.ok_or(PortError::Closed)?;
+                match async { api.people.directory(tenant)?.holder_changes(customer).await }.await {
+                    Ok(changes) => Ok(changes.into_iter().map(tidegate_model::Timestamp).collect()),
+                    Err(tidegate_people::internal::Error::NoKeys) => Ok(Vec::new()),
+                    Err(error) => {
+                        tracing::warn!(%tenant, %error, "a caller's record cannot be read, so their other calls are not shown");
+                        Err(PortError::Busy { retry_after: tidegate_model::Millis(1_000) })
+                    }
+                }
+            })
+        });
         self.inner.workplace.get_or_init(|| parts);
     }
 
