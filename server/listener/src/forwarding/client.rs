@@ -106,7 +106,13 @@ pub(super) async fn exchange(mut sender: SendRequest<Body>, request: Request, he
     } else {
         match sender.try_send_request(request.map(relay)).await {
             Ok(response) => relay_response(response.map(Body::new), held),
-            Err(mut error) => return Err(if error.take_message().is_some() { Failure::Unsent } else { Failure::Lost }),
+            Err(mut error) => {
+                if error.take_message().is_some() {
+                    return Err(Failure::Unsent);
+                }
+                tracing::warn!(error = ?error.into_error(), "a request that was forwarded to another node got no response");
+                return Err(Failure::Lost);
+            }
         }
     };
     *response.version_mut() = axum::http::Version::default();
