@@ -48,7 +48,18 @@ function Details({ call }: { call: Call }): VNode {
     [t("expires"), call.expires_ms ? dateTime(call.expires_ms) : null],
     [t("key"), call.call],
   ];
-  return <dl class="approval-details">{rows.map(([label, value]) => value && <div><dt class="hint">{label}</dt><dd><bdi>{visible(value)}</bdi></dd></div>)}</dl>;
+  const later = call.later_messages ?? [];
+  return (
+    <>
+      <dl class="approval-details">{rows.map(([label, value]) => value && <div><dt class="hint">{label}</dt><dd><bdi>{visible(value)}</bdi></dd></div>)}</dl>
+      {later.length > 0 && (
+        <div class="approval-later">
+          <Badge tone="warn">{t("wrote-later")}</Badge>
+          {later.map((text, at) => <blockquote key={at}><bdi>{visible(text)}</bdi></blockquote>)}
+        </div>
+      )}
+    </>
+  );
 }
 
 function CallCard({ call, choose }: { call: Call; choose(action: Action): void }): VNode {

@@ -13,6 +13,7 @@ agent = Proposed by
 proposed = Proposed
 expires = Expires
 key = Idempotency key
+wrote-later = The customer wrote after confirming
 read-conversation = Read the conversation
 check-back-end = No clear answer came, and it will not be sent again. Look it up in your own system, then record what happened.
 state-proposed = Waits for the customer

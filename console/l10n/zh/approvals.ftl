@@ -13,6 +13,7 @@ agent = 发起人
 proposed = 发起时间
 expires = 过期时间
 key = 幂等键
+wrote-later = 客户确认后又发来消息
 read-conversation = 查看会话
 check-back-end = 业务系统没有明确答复，请求不会重发。请到业务系统核实后记录结果。
 state-proposed = 等待客户确认

@@ -1,6 +1,7 @@
 //! The routes of tools: agents list and use tools, and supervisors decide on writes.
 
 use super::ledger::{Request, Response as FromLeader};
+use super::question::{Answer, Question};
 use super::row::{Row, ToolCallAction as Action, ToolCallDecision, ToolCallReason};
 use super::step::Step;
 use super::text::ToolAmount;
@@ -12,6 +13,7 @@ use std::sync::Arc;
 use tidegate_feature::internal::{Access, Paging, Reply, Request as Sent, Route, RouteGroup, path_parameter};
 use tidegate_http::Problem;
 use tidegate_http::schema::{any_text, extensible, integer, object, or_null, pattern, words};
+use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::{ConversationId, Millis, TenantId};
 use tidegate_router::auth::Permission;
@@ -20,6 +22,7 @@ use tidegate_services::internal::{random_token, wall_ms};
 use utoipa::ToSchema;
 
 const PAGE_MAX: usize = 50;
+const LATER_MESSAGES_MAX: usize = 5;
 
 /// A tenant's tools.
 #[derive(Serialize, ToSchema)]
@@ -91,6 +94,9 @@ struct ToolCall {
     decisions: Vec<ToolCallDecision>,
     /// Null if the conversation is erased, has expired or cannot be read now.
     proposal: Option<ToolProposal>,
+    /// While it waits for approval: the customer's last five messages since they confirmed. They may have changed their mind.
+    #[schema(required = false)]
+    later_messages: Vec<String>,
     /// Whether the conversation's text is gone for good.
     erased: bool,
 }
@@ -253,7 +259,10 @@ impl Tools {
 
     async fn shown(&self, tenant: TenantId, row: Row) -> ToolCall {
         let transcript = self.transcript(tenant, row.conversation);
-        let items = transcript.page(row.proposal_n.saturating_sub(1), 1).await.unwrap_or_default();
+        let after = row.proposal_n.saturating_sub(1);
+        let is_waiting = row.state == ToolCallState::AwaitingApproval;
+        let items = if is_waiting { transcript.read(after).await } else { transcript.page(after, 1).await }.unwrap_or_default();
+        let later_messages = later_messages(&items, &row.id);
         let as_text = |(name, value): (String, Value)| (name, value.as_str().map_or_else(|| value.to_string(), str::to_owned));
         let proposal = items.first().and_then(Step::of).filter(|step| step.call == row.id).and_then(|step| {
             let (customer, arguments) = (step.customer?, step.arguments.into_iter().map(as_text).collect());
@@ -272,9 +281,23 @@ impl Tools {
             expires_ms: row.expires_ms,
             decisions: row.decisions,
             proposal,
+            later_messages,
             erased: items.first().is_some_and(TranscriptItem::is_erased),
         }
     }
+}
+
+/// `items` begin with the call's proposal.
+fn later_messages(items: &[TranscriptItem], call: &str) -> Vec<String> {
+    let confirmed_n = Question::all(items).find(|question| question.call == call).and_then(|question| match question.answer {
+        Some(Answer::Yes(n)) => Some(n),
+        _ => None,
+    });
+    let later = items.iter().filter(|item| item.item == Item::FromCustomer && confirmed_n.is_some_and(|n| item.n > n));
+    let mut texts: Vec<_> =
+        later.rev().take(LATER_MESSAGES_MAX).map(|item| String::from_utf8_lossy(&item.body).into_owned()).collect();
+    texts.reverse();
+    texts
 }
 
 fn problem(error: &ToolError) -> Problem {

@@ -81,7 +81,11 @@ async fn a_signed_in_customer_gets_an_order_and_refunds_from_the_mcp_shop() {
     wei.asks(&node, "Confirm", "needs to approve").await;
     wei.hears(&node, "anything else").await;
     assert_eq!(shop.paid(), ["A1001", "W1000"]);
-    let call = text(&get(&node, Site::ADMIN, "~/tool-calls?view=waiting")["calls"][0]["call"]);
+    let waiting = || get(&node, Site::ADMIN, "~/tool-calls?view=waiting")["calls"][0].take();
+    assert_eq!(waiting()["later_messages"], json!([]));
+    wei.asks(&node, "Hold on, maybe I will keep it", "").await;
+    assert_eq!(waiting()["later_messages"], json!(["Hold on, maybe I will keep it"]));
+    let call = text(&waiting()["call"]);
     assert_eq!(post(&node, Site::ADMIN, &format!("~/tool-calls/{call}/approve"), Value::Null).status, 200);
     wei.hears(&node, "We have refunded 480.00 USD").await;
     assert_eq!(shop.paid(), ["A1001", "W1000", "A1002"]);
