@@ -12,8 +12,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_answers::dialogue::{Found, Mode};
 use tidegate_answers::internal::{
-    CHOICES_MAX, EntryRef, Excerpt, Formula, Matches, Meanings, entries, entry_texts, follow_up, has_subject, match_entries,
-    other_matters,
+    CHOICES_MAX, EntryRef, Excerpt, Formula, Matches, Meanings, covers, entries, entry_texts, follow_up, has_subject,
+    match_entries, other_matters,
 };
 use tidegate_model::port::BoxFuture;
 use tidegate_model_client::assist::{Costly, SOURCES_MAX, summary};
@@ -150,7 +150,8 @@ impl Answerer {
         self.read_in_context(question, earlier, &mut matches);
         if let Some(sure) = matches.sure {
             let other_matter = self.other_matter(sure, text).await;
-            return Ok(Answer { finding: Finding::Entry(FaqAnswer::of(sure)), other_matter, ..answer });
+            let says_more = sure.action.is_some() && !covers(self.faqs.all(), sure.entry, &without_codes(text));
+            return Ok(Answer { finding: Finding::Entry(FaqAnswer::of(sure)), other_matter, says_more, ..answer });
         }
         let mut passages = Vec::new();
         if is_agent || self.writer.is_some() {
@@ -182,6 +183,14 @@ impl Answerer {
 fn earlier_question(question: &Question) -> Option<&str> {
     let said = question.before.iter().rev().filter(|line| line.by == Speaker::Customer).map(|line| line.text.as_str());
     said.take(EARLIER_LINES_MAX).find(|text| has_subject(text) && Formula::of(text).is_none())
+}
+
+/// Without order numbers and the like, and without the word that introduces one.
+fn without_codes(text: &str) -> String {
+    let is_in_code = |letter: char| letter.is_ascii_alphanumeric() || letter == '-';
+    let codes = text.split(|letter| !is_in_code(letter)).filter(|word| word.contains(|letter: char| letter.is_ascii_digit()));
+    let bare = codes.fold(text.to_owned(), |text, code| text.replacen(code, " ", 1)).to_lowercase();
+    ["order number", "order", "订单号", "订单"].iter().fold(bare, |text, word| text.replace(word, " "))
 }
 
 fn first_then<'a>(first: EntryRef<'a>, others: Vec<EntryRef<'a>>) -> impl Iterator<Item = EntryRef<'a>> {

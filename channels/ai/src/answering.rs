@@ -72,6 +72,8 @@ pub struct Answer {
     pub finding: Finding,
     /// The part of the message that the finding's entry does not answer.
     pub other_matter: Option<String>,
+    /// Whether the finding's entry starts a tool or a form, and the message has words that the entry lacks.
+    pub says_more: bool,
     /// Related internal passages. Empty for a customer.
     pub internal: Vec<InternalExcerpt>,
     /// How it was compared.

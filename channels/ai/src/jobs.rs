@@ -79,7 +79,13 @@ pub(crate) async fn ask(
     question: Question,
 ) -> Result<(Output, u32), Fault> {
     let answer = timeout(mind.timeout(), mind.answer(question.clone(), Audience::Customer)).await.map_err(|_| Fault::Slow)??;
+    let starts_write = |entry: &FaqAnswer| match (&entry.action, &services) {
+        (Some(Action::Tool(name)), Some(services)) => services.tool(name, false).is_some_and(|tool| tool.is_write),
+        _ => false,
+    };
     let output = match answer.finding {
+        // "Refund the postage" is not the refund that the tool makes, so the customer chooses.
+        Finding::Entry(entry) if answer.says_more && starts_write(&entry) => Output::Unsure(vec![entry]),
         Finding::Entry(entry) => match answer.other_matter {
             Some(rest) => return Ok((Output::PartOfAnswer(entry, rest), answer.tokens)),
             None => return Ok((Output::Answer(entry.found, entry.action), answer.tokens)),

@@ -6,7 +6,7 @@ use crate::faq::Entry;
 use crate::faq::action::Action;
 use crate::formula::Formula;
 use crate::rank::{Meanings, best};
-use crate::subject::{content_features, denies, has_content};
+use crate::subject::{Subject, content_features, denies, has_content, is_heading};
 use crate::text::{is_han, plain};
 use std::sync::Arc;
 
@@ -115,13 +115,14 @@ pub fn match_entries<'a>(faqs: &'a [Arc<Answers>], text: &str, meanings: Option<
         let is_agreed = by_words.is_some_and(|found| std::ptr::eq(found.entry, first.found.entry));
         // A model finds the topic. A report of mouldy tea has the topic of "how do I store tea?", and is not answered by it.
         let is_answerable = || {
-            let is_covered =
-                faqs.iter().any(|faq| faq.subject_of(first.found.entry).is_some_and(|own| own.covers(&faq.plain(text))));
-            is_covered || asks(text) && !matches!(Act::of(text), Act::Complaint | Act::Danger | Act::Person | Act::Satisfied)
+            !is_report(text)
+                || covers(faqs, first.found.entry, text)
+                || first.found.entry.questions.iter().any(|own| is_report(own) && !is_heading(&plain(own)))
         };
         matches.sure = (is_agreed || is_clear && !is_excluded && by_words.is_none() && is_answerable()).then_some(first.found);
         matches.similarity = Some((cosine, lead));
     }
+    matches.sure = matches.sure.filter(|sure| is_final || !asks_for_more(faqs, sure.entry, text, &ranked));
     for one in ranked.iter().filter(|one| one.is_related && !is_excluded && one.score >= CHOICE_SHARE_MIN * first.score) {
         if matches.choices.len() < CHOICES_MAX && matches.choices.iter().all(|known| known.title() != one.found.title()) {
             matches.choices.push(one.found);
@@ -132,9 +133,32 @@ pub fn match_entries<'a>(faqs: &'a [Arc<Answers>], text: &str, meanings: Option<
     matches
 }
 
+fn is_report(text: &str) -> bool {
+    !asks(text) || matches!(Act::of(text), Act::Complaint | Act::Danger | Act::Person | Act::Satisfied)
+}
+
+/// The entry's FAQ, and what the entry is about.
+fn subject_of<'a>(faqs: &'a [Arc<Answers>], entry: &Entry) -> Option<(&'a Answers, &'a Subject)> {
+    faqs.iter().find_map(|faq| Some((&**faq, faq.subject_of(entry)?)))
+}
+
+/// Whether the entry's phrasings have every content word of a text.
+pub fn covers(faqs: &[Arc<Answers>], entry: &Entry, text: &str) -> bool {
+    subject_of(faqs, entry).is_some_and(|(faq, subject)| subject.covers(&faq.plain(text)))
+}
+
+/// Whether the question narrows the entry's subject to something that the entry does not speak of.
+fn asks_for_more(faqs: &[Arc<Answers>], entry: &Entry, text: &str, ranked: &[Scored<'_>]) -> bool {
+    let Some((faq, subject)) = subject_of(faqs, entry) else { return false };
+    let text = faq.plain(text);
+    let answer = faq.plain(&entry.answer);
+    let mut rivals = ranked.iter().filter_map(|rival| faq.subject_of(rival.found.entry));
+    subject.is_qualified_by(&text, &answer) || rivals.any(|rival| subject.is_joined_with(rival, &text, &answer))
+}
+
 /// The clauses of a message that raise something of their own, which `entry` does not answer. Mere background is left out.
 pub fn other_matters<'t>(faqs: &[Arc<Answers>], entry: &Entry, text: &'t str) -> Vec<&'t str> {
-    let Some((faq, subject)) = faqs.iter().find_map(|faq| Some((faq, faq.subject_of(entry)?))) else { return Vec::new() };
+    let Some((faq, subject)) = subject_of(faqs, entry) else { return Vec::new() };
     let mut clauses: Vec<&str> = clauses(text).filter(|clause| has_subject(clause) && Formula::of(clause).is_none()).collect();
     let answered = clauses.iter().enumerate().rev().max_by_key(|(_, clause)| (subject.words_in(&faq.plain(clause)), asks(clause)));
     if let Some((at, _)) = answered {

@@ -29,6 +29,8 @@ const NOT_DENIALS: [&str; 11] = ["要不", "不能", "不了", "不会", "不到
 const FUNCTION_CHARS_MAX: usize = 3;
 /// Percent of an entry's key words that a question about something unknown must lack to be a near miss.
 const LACKING_PERCENT: usize = 30;
+/// More words before a subject are background, and no qualifier.
+const QUALIFIER_WORDS_MAX: usize = 2;
 
 /// A stem cut to six letters, or one Chinese character.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -84,6 +86,28 @@ impl Subject {
     /// Whether the phrasings have every content word of a plain text.
     pub(crate) fn covers(&self, plain: &str) -> bool {
         content(&words(plain)).all(|word| self.known.contains(&word))
+    }
+
+    /// Whether a plain text is a phrasing with a qualifier that neither the phrasings nor the answer have, as in "express shipping".
+    pub(crate) fn is_qualified_by(&self, plain: &str, answer: &str) -> bool {
+        let answer = words(answer);
+        let is_qualified = |question: &[Word], phrasing: &[Word]| {
+            let head = question.iter().zip(phrasing).take_while(|(a, b)| a == b).count();
+            let Some(added) = question[head..].strip_suffix(&phrasing[head..]) else { return false };
+            phrasing.get(head).is_some_and(|word| word.is_content)
+                && added.last().is_some_and(|word| word.is_content)
+                && content(added).any(|word| !self.known.contains(&word) && !answer.contains(&word))
+                && content(added).count() <= QUALIFIER_WORDS_MAX
+        };
+        clauses(plain).any(|question| self.phrasings.iter().any(|phrasing| is_qualified(&question, phrasing)))
+    }
+
+    /// Whether a clause that is about this subject also names a rival's, as "postage for a return" does.
+    pub(crate) fn is_joined_with(&self, rival: &Self, plain: &str, answer: &str) -> bool {
+        let answer = words(answer);
+        let is_new = |word: &Word| !self.known.contains(word) && !answer.contains(word);
+        let names_rival = |clause: &[Word]| rival.key.iter().all(|word| clause.contains(word)) && rival.key.iter().any(is_new);
+        clauses(plain).any(|clause| names_rival(&clause) && content(&clause).any(|word| self.key.contains(&word)))
     }
 
     /// How many content words of a plain text the phrasings have.
@@ -151,6 +175,15 @@ fn denied_words(plain: &str) -> BTreeSet<Word> {
 /// Whether a plain text has a content word.
 pub(crate) fn has_content(plain: &str) -> bool {
     content(&words(plain)).next().is_some()
+}
+
+/// Whether a plain text only names a subject, as "return policy" does.
+pub(crate) fn is_heading(plain: &str) -> bool {
+    words(plain).iter().all(|word| word.is_content)
+}
+
+fn clauses(plain: &str) -> impl Iterator<Item = Vec<Word>> {
+    plain.split([',', '.', ';', '!', '?']).map(words)
 }
 
 fn content(words: &[Word]) -> impl Iterator<Item = Word> {

@@ -444,7 +444,9 @@ impl Book {
         }
         // Ended contacts alone would flatter the containment. An open contact's class is not known yet.
         let handed_over = self.threads.values().filter(|thread| thread.is_handed_over && (thread.waits || thread.person));
-        all.judged.containment.had += handed_over.count() as u64;
+        let handed_over = handed_over.count() as u64;
+        all.judged.containment.had += handed_over;
+        all.judged.containment.handed_over += handed_over;
         let classes = classes.into_iter().map(|(class, sums)| OfClass { class: named(class), figures: sums.figures() }).collect();
         Report {
             cut_short: self.cut_short,

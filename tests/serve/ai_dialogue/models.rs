@@ -1,6 +1,6 @@
 //! A mock model that obeys whatever is planted in its prompt, and models and tools that fail.
 
-use super::{Customer, Shop, shop_site};
+use super::{Customer, Shop, Site, get, shop_site, soon, until};
 use axum::http::StatusCode;
 use axum::response::IntoResponse;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
@@ -130,4 +130,19 @@ async fn with_models_and_tools_down_or_slow_every_customer_reaches_a_person() {
     for (customer, why) in customers {
         assert_eq!(customer.handed_over(&node), [why, "people", "regular"]);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_customer_who_leaves_while_the_model_writes_was_not_answered() {
+    let (shop, (address, seen)) = (Shop::start("http"), mock().await);
+    let site = shop_site(&shop, &models(&address, 60), "");
+    let node = site.start();
+    let mut wei = Customer::member(&node, "wei").await;
+    wei.asks(&node, "Where is my order?", "order").await;
+    wei.asks(&node, "A1001", "was shipped").await;
+    wei.says(&node, "STALL").await;
+    until("the model's request", || seen.lock().expect("not poisoned").contains("STALL").then_some(()));
+    soon("the end", wei.page(&node).await.leave()).await;
+    let contact = || get(&node, Site::ADMIN, "~/reports/contacts?from=2020-01-01&to=2099-12-31")["rows"][0].take();
+    assert_eq!(until("the outcome", || contact()["outcome"].as_str().map(str::to_owned)), "missed");
 }

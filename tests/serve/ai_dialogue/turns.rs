@@ -79,6 +79,7 @@ async fn a_message_is_read_in_its_conversation() {
         ("我要退货|A1001|没坏，就是不喜欢|前天|没用过", "转接"),
         ("订单号12345怎么还没发货", "48 小时内发货"),
         ("这个可以卸载吗", "没有把握"),
+        ("How much is express delivery?", "Did you mean"),
     ];
     let mut wrong = Vec::new();
     for (messages, expected) in dialogues {
@@ -116,6 +117,9 @@ async fn a_look_up_stays_open_for_another_order_number() {
     wei.asks(&node, "运费多少钱", "包邮").await;
     wei.asks(&node, "我要退款", "订单").await;
     wei.asks(&node, "算了不退了", "还有什么可以帮您").await;
+    wei.asks(&node, "I want a refund of half of A1001", "Did you mean").await;
+    wei.asks(&node, "I want a refund for order ZZ105", "").await;
+    wei.asks(&node, "A1001", "25.00 USD").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -156,6 +160,7 @@ async fn only_a_customer_whose_last_question_was_answered_counts_as_contained() 
         ("在吗", "missed"),
         ("Where is my order?", "missed"),
         ("运费多少钱|杯盖能单独买吗", "missed"),
+        ("运费多少钱|答非所问", "missed"),
     ];
     for (messages, exit) in dialogues {
         let (customer, _) = converse(&node, Customer::visitor(&node).await, messages).await;
@@ -175,11 +180,11 @@ async fn only_a_customer_whose_last_question_was_answered_counts_as_contained() 
         assert_eq!(contacts["rows"][place]["outcome"], exit, "{messages}");
     }
     let counts = ["ai_contained", "ai_confirmed", "ai_assumed", "ai_unanswered"].map(|name| &total[name]);
-    assert_eq!(json!(counts), json!([3, 1, 2, 4]));
+    assert_eq!(json!(counts), json!([3, 1, 2, 5]));
     assert_eq!(report("responses")["total"]["ai_resolution_count"], 3);
 
     let (waiting, _) = converse(&node, Customer::visitor(&node).await, "转人工").await;
     waiting.handed_over(&node);
-    let total = until("the hand-over", || Some(report("queues")["total"].take()).filter(|total| total["ai_handled"] == 8));
-    assert_eq!(json!([total["open"], total["ai_containment"]]), json!([1, 0.375]));
+    let total = until("the hand-over", || Some(report("queues")["total"].take()).filter(|total| total["ai_handled"] == 9));
+    assert_eq!(json!([total["open"], total["ai_containment"]]), json!([1, 1.0 / 3.0]));
 }

@@ -38,7 +38,7 @@ use tidegate_answers::internal::{Formula, Steering};
 use tidegate_answers::signals::Language;
 use tidegate_model::call::CallEvent;
 use tidegate_model::internal::{Fact, FactKind, is_voice_message};
-use tidegate_model::output::{HandOverReason, Item, Wake};
+use tidegate_model::output::{About, HandOverReason, Item, Wake};
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::{ClaimId, Millis, QueueName, SeatId, Timestamp};
 use visitor::Visitor;
@@ -144,6 +144,10 @@ pub(crate) struct Talk {
     /// Its own last message of this contact, unless a person has written since.
     answer: u32,
     status: Status,
+    /// The customer has questioned the last answer, and no turn has taken note of that.
+    is_doubted: bool,
+    /// The newest message for which it has logged that an answer is being looked for.
+    looked_up: u32,
     /// Whether every node can log turns.
     pub logs_turns: bool,
     /// Whether every node can log a hand-over together with its message.
@@ -225,6 +229,8 @@ impl Talk {
             transcription: Transcription::default(),
             answer: 0,
             status: Status::default(),
+            is_doubted: false,
+            looked_up: 0,
             logs_turns: false,
             promises_with_transfer: false,
             paused_after: 0,
@@ -369,11 +375,10 @@ impl Talk {
                 if !message.is_label() && after_marker(&message.text).is_none() {
                     self.language.hear(&message.text);
                 }
-                if !self.leaves_asides
-                    || matches!(message.chosen, Some(Chosen::Exactly(..)))
-                    || asked(&whole, Has::Machine).is_none()
-                {
-                    self.heard.push_back(message);
+                let may_be_aside = self.leaves_asides && !matches!(message.chosen, Some(Chosen::Exactly(..)));
+                match may_be_aside.then(|| asked(&whole, Has::Machine)).flatten() {
+                    Some(about) => self.is_doubted |= about == About::Answer && self.answer > 0,
+                    None => self.heard.push_back(message),
                 }
                 self.line(item.n, Speaker::Customer, whole);
             }
@@ -654,6 +659,7 @@ impl Talk {
     /// The seat has the contact no more.
     pub(crate) fn lost(&mut self) {
         self.deeds.clear();
+        self.is_doubted = false;
         (self.mine, self.handing, self.tries_subject) = (false, None, false);
         (self.progress, self.staged, self.form_due, self.asked) = (Progress::default(), None, None, Asked::No);
     }

@@ -24,7 +24,7 @@ pub(super) struct Progress {
     pub call: Option<Call>,
     /// Tool calls that were refused in a row.
     pub refusals: u8,
-    /// The tool of the last read. A message that is only another code repeats it.
+    /// The tool of the last read or refusal. A message that is only another code repeats it.
     pub last_read: Option<String>,
     /// Whether the open call's code was picked out of a sentence.
     pub has_guessed: bool,

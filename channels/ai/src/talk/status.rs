@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tidegate_answers::internal::{ANYTHING_ELSE, GOODBYE, HOW_CAN_I_HELP, NO_ANSWER};
 use tidegate_model::annotation::Annotation;
+use tidegate_model::output::HandOver;
 use tidegate_model::port::TranscriptItem;
 
 /// What the AI agent did in a turn.
@@ -17,6 +18,8 @@ pub(super) enum TurnKind {
     Question,
     /// It only greeted, thanked or listened.
     Courtesy,
+    /// It has begun to look for an answer.
+    LookUp,
     /// It had no answer, or could not do what was asked.
     Miss,
 }
@@ -59,7 +62,7 @@ impl Status {
         match kind {
             TurnKind::Answer => Self::Answered,
             TurnKind::Question | TurnKind::Miss => Self::Owed,
-            TurnKind::Courtesy => self,
+            TurnKind::Courtesy | TurnKind::LookUp => self,
         }
     }
 }
@@ -69,7 +72,8 @@ impl Talk {
         let is_half_answered = self.heard.front().is_some_and(|rest| rest.n == self.progress.handled);
         self.status = if is_half_answered { Status::Owed } else { self.status.after(kind) };
         if self.logs_turns {
-            let annotation = if self.status == Status::Answered { Annotation::AiAnswered } else { Annotation::AiUnanswered };
+            let is_answered = self.status == Status::Answered && kind != TurnKind::LookUp;
+            let annotation = if is_answered { Annotation::AiAnswered } else { Annotation::AiUnanswered };
             let body = json!({ "kind": kind, "status": self.status, "handled": self.progress.handled });
             self.deeds.push_back(Deed::Note(self.note(annotation, body.to_string())));
         }
@@ -82,5 +86,25 @@ impl Talk {
             self.recall();
         }
         self.status = status;
+        self.is_doubted = false;
+    }
+
+    /// Keeps an earlier answer from counting if the customer leaves during this look-up. Returns whether it logs that now.
+    pub(super) fn announce_look_up(&mut self, n: u32) -> bool {
+        let is_due = self.logs_turns && self.status == Status::Answered && self.looked_up != n;
+        if is_due {
+            self.looked_up = n;
+            self.log_turn(TurnKind::LookUp);
+        }
+        is_due
+    }
+
+    /// Whoever asks why they got an answer still needs one. The node explains it, and a second doubt brings a person.
+    pub(super) fn take_doubt(&mut self) {
+        self.is_doubted = false;
+        match self.status {
+            Status::Owed if !self.is_guiding() => self.hand_over(HandOver::Misses.into()),
+            _ => self.log_turn(TurnKind::Miss),
+        }
     }
 }

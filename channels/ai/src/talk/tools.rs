@@ -152,7 +152,7 @@ impl Talk {
         self.pick(ONE_AT_A_TIME).replace("CODE", &escape_markdown(other))
     }
 
-    /// Repeats the last read if the text says no more than another code, as "and A1002?" does.
+    /// Repeats the last read, or a refused proposal, if the text says no more than another code, as "and A1002?" does.
     pub(super) fn repeat_read(&mut self, text: &str) -> bool {
         let Some(name) = self.progress.last_read.clone() else { return false };
         let code = self.tool(&name).and_then(|tool| (tool.arguments.iter().find(|one| one.is_code)?.read)(text));
@@ -220,7 +220,7 @@ impl Talk {
         let is_in_form = self.progress.form.as_ref().is_some_and(State::awaits_tool);
         let called = self.progress.call.take().map(|call| call.request.tool).filter(|_| !is_in_form);
         let read = called.as_ref().and_then(|name| self.tool(name)).filter(|tool| !tool.is_write);
-        self.progress.last_read = called.filter(|_| read.is_some());
+        self.progress.last_read = called.filter(|_| read.is_some() || matches!(outcome, ToolOutcome::Refused(_)));
         match outcome {
             ToolOutcome::Proposed => {
                 // The question must be read before the next message is taken.

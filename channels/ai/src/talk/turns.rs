@@ -42,6 +42,8 @@ impl Talk {
             self.after_tool(outcome);
         } else if self.awaits_confirmation() {
             return Some(Wants::Nothing);
+        } else if self.is_doubted && self.logs_turns {
+            self.take_doubt();
         } else if let Some(message) = self.heard.front().cloned() {
             return self.take_message(&message, modes);
         } else if let Some(form) = self.queue_form().filter(|_| has_begun && !self.is_guiding() && self.answer == 0) {
@@ -157,6 +159,9 @@ impl Talk {
         }
         if may_start && self.services.is_some() && has_topic {
             return Some(Wants::Job(self.wait(), Job::Action(text.to_owned())));
+        }
+        if self.announce_look_up(message.n) {
+            return None;
         }
         self.look_up(message, needs_person)
     }

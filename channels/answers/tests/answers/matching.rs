@@ -101,3 +101,26 @@ fn passages_keep_all_text_and_are_found_with_their_page() {
     assert_eq!(cite("濾網怎麼清洗").as_deref(), Some("来源：Kettle，第 2 页 https://shop.example/k.pdf#page=2"));
     assert_eq!((cite("Who is the king?"), cite("网上洗车")), (None, None));
 }
+
+#[test]
+fn a_narrower_question_gets_choices() {
+    let faq = "entry = [
+        { questions = ['How much is shipping?', 'What does shipping cost?', 'Is shipping free?'], answer = 'Standard shipping is free.' },
+        { questions = ['How do I return an item?', 'What is your return policy?'], answer = 'Within a week.' },
+        { questions = ['运费多少钱', '运费怎么算', '要运费吗'], answer = '包邮' },
+        { questions = ['怎么退货', '退货流程'], answer = '七天内' }]";
+    let faqs = [learnt(faq, Format::Toml)];
+    for (question, is_answered) in [
+        ("hello, how much is shipping please?", true),
+        ("How much is standard shipping?", true),
+        ("How much is express shipping?", false),
+        ("How much is return shipping?", false),
+        ("What does shipping cost for a return?", false),
+        ("请问运费多少钱", true),
+        ("退货的话运费多少钱", false),
+        ("海外运费多少钱", false),
+    ] {
+        let found = match_entries(&faqs, question, None, 8);
+        assert_eq!((found.sure.is_some(), found.choices.is_empty()), (is_answered, false), "{question}");
+    }
+}
