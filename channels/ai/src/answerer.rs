@@ -12,8 +12,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_answers::dialogue::{Found, Mode};
 use tidegate_answers::internal::{
-    CHOICES_MAX, EntryRef, Excerpt, Formula, Matches, Meanings, covers, entries, entry_texts, follow_up, has_subject,
-    match_entries, other_matters,
+    CHOICES_MAX, EntryRef, Excerpt, Formula, Matches, Meanings, covers, entries, entry_texts, first_matter, follow_up, has_subject,
+    match_entries, other_matters, without_codes,
 };
 use tidegate_model::port::BoxFuture;
 use tidegate_model_client::assist::{Costly, SOURCES_MAX, summary};
@@ -88,6 +88,10 @@ impl Answerer {
     /// Corrects what the question's own words have matched by what the customer said before.
     fn read_in_context<'a>(&'a self, question: &Question, earlier: Option<&str>, matches: &mut Matches<'a>) {
         let faqs = self.faqs.all();
+        let bare = without_codes(&question.text);
+        if matches.sure.is_none() && !matches.is_denied && bare != question.text {
+            matches.sure = match_entries(faqs, &bare, None, SOURCES_MAX).sure.filter(|entry| entry.action.is_some());
+        }
         let unanswered = question.before.iter().rev().take_while(|line| line.by == Speaker::Customer);
         let burst = unanswered.fold(question.text.clone(), |burst, line| format!("{} {burst}", line.text));
         if matches.sure.is_none() && !matches.is_denied && burst != question.text {
@@ -148,9 +152,11 @@ impl Answerer {
         }
         let earlier = earlier_question(question);
         self.read_in_context(question, earlier, &mut matches);
-        if let Some(sure) = matches.sure {
+        // A language model answers several matters in one reply.
+        let by_parts = || first_matter(self.faqs.all(), text).filter(|_| self.writer.is_none() && !is_agent);
+        if let Some(sure) = matches.sure.or_else(by_parts) {
             let other_matter = self.other_matter(sure, text).await;
-            let says_more = sure.action.is_some() && !covers(self.faqs.all(), sure.entry, &without_codes(text));
+            let says_more = sure.action.is_some() && !covers(self.faqs.all(), sure.entry, text);
             return Ok(Answer { finding: Finding::Entry(FaqAnswer::of(sure)), other_matter, says_more, ..answer });
         }
         let mut passages = Vec::new();
@@ -183,14 +189,6 @@ impl Answerer {
 fn earlier_question(question: &Question) -> Option<&str> {
     let said = question.before.iter().rev().filter(|line| line.by == Speaker::Customer).map(|line| line.text.as_str());
     said.take(EARLIER_LINES_MAX).find(|text| has_subject(text) && Formula::of(text).is_none())
-}
-
-/// Without order numbers and the like, and without the word that introduces one.
-fn without_codes(text: &str) -> String {
-    let is_in_code = |letter: char| letter.is_ascii_alphanumeric() || letter == '-';
-    let codes = text.split(|letter| !is_in_code(letter)).filter(|word| word.contains(|letter: char| letter.is_ascii_digit()));
-    let bare = codes.fold(text.to_owned(), |text, code| text.replacen(code, " ", 1)).to_lowercase();
-    ["order number", "order", "订单号", "订单"].iter().fold(bare, |text, word| text.replace(word, " "))
 }
 
 fn first_then<'a>(first: EntryRef<'a>, others: Vec<EntryRef<'a>>) -> impl Iterator<Item = EntryRef<'a>> {

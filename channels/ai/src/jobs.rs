@@ -52,6 +52,8 @@ pub(crate) enum Output {
     Answer(Found, Option<Action>),
     /// An entry, and the part of the message that it does not answer.
     PartOfAnswer(FaqAnswer, String),
+    /// An entry that starts a tool or a form, for a message that says more than the entry does.
+    LooseAction(FaqAnswer),
     /// No sure answer, and the entries that may be meant.
     Unsure(Vec<FaqAnswer>),
     /// A model's proposal, and everything whose mode applies to it.
@@ -88,6 +90,7 @@ pub(crate) async fn ask(
         Finding::Entry(entry) if answer.says_more && starts_write(&entry) => Output::Unsure(vec![entry]),
         Finding::Entry(entry) => match answer.other_matter {
             Some(rest) => return Ok((Output::PartOfAnswer(entry, rest), answer.tokens)),
+            None if answer.says_more => return Ok((Output::LooseAction(entry), answer.tokens)),
             None => return Ok((Output::Answer(entry.found, entry.action), answer.tokens)),
         },
         Finding::Written(found, _) | Finding::Passage(found, _) => Output::of(Some(found)),

@@ -6,7 +6,8 @@ pub use crate::act::{Act, has_question_word};
 pub use crate::faq::action::{Action, actions, add_entries};
 pub use crate::formula::Formula;
 pub use crate::matching::{
-    CHOICES_MAX, EntryRef, Matches, covers, entries, entry_texts, follow_up, has_subject, match_entries, other_matters,
+    CHOICES_MAX, EntryRef, Matches, covers, entries, entry_texts, first_matter, follow_up, has_subject, match_entries,
+    other_matters, without_codes,
 };
 pub use crate::passages::{Document, Excerpt, Passage, PassageIndex, Splitter};
 pub use crate::rank::{Meanings, Thresholds, Vector};

@@ -6,7 +6,7 @@ use crate::faq::Entry;
 use crate::faq::action::Action;
 use crate::formula::Formula;
 use crate::rank::{Meanings, best};
-use crate::subject::{Subject, content_features, denies, has_content, is_heading};
+use crate::subject::{Subject, asks_why, content_features, denies, has_content, is_heading};
 use crate::text::{is_han, plain};
 use std::sync::Arc;
 
@@ -114,11 +114,7 @@ pub fn match_entries<'a>(faqs: &'a [Arc<Answers>], text: &str, meanings: Option<
         let is_clear = cosine >= meanings.thresholds.answer_similarity && lead >= meanings.thresholds.answer_lead;
         let is_agreed = by_words.is_some_and(|found| std::ptr::eq(found.entry, first.found.entry));
         // A model finds the topic. A report of mouldy tea has the topic of "how do I store tea?", and is not answered by it.
-        let is_answerable = || {
-            !is_report(text)
-                || covers(faqs, first.found.entry, text)
-                || first.found.entry.questions.iter().any(|own| is_report(own) && !is_heading(&plain(own)))
-        };
+        let is_answerable = || !is_report(text) || covers(faqs, first.found.entry, text) || takes_reports(first.found.entry);
         matches.sure = (is_agreed || is_clear && !is_excluded && by_words.is_none() && is_answerable()).then_some(first.found);
         matches.similarity = Some((cosine, lead));
     }
@@ -134,7 +130,14 @@ pub fn match_entries<'a>(faqs: &'a [Arc<Answers>], text: &str, meanings: Option<
 }
 
 fn is_report(text: &str) -> bool {
-    !asks(text) || matches!(Act::of(text), Act::Complaint | Act::Danger | Act::Person | Act::Satisfied)
+    let is_one_word = text.chars().filter(|letter| is_han(*letter)).count() <= 2 && !text.trim().contains(' ');
+    !asks(text) && !is_one_word || matches!(Act::of(text), Act::Complaint | Act::Danger | Act::Person | Act::Satisfied)
+}
+
+/// Whether one of its phrasings tells of something that has happened, or asks why it has.
+fn takes_reports(entry: &Entry) -> bool {
+    let sentences = entry.questions.iter().flat_map(|own| own.split_inclusive(['.', '?', '!', '。', '？', '！']));
+    sentences.map(plain).any(|own| asks_why(&own) || is_report(&own) && !is_heading(&own))
 }
 
 /// The entry's FAQ, and what the entry is about.
@@ -142,15 +145,24 @@ fn subject_of<'a>(faqs: &'a [Arc<Answers>], entry: &Entry) -> Option<(&'a Answer
     faqs.iter().find_map(|faq| Some((&**faq, faq.subject_of(entry)?)))
 }
 
-/// Whether the entry's phrasings have every content word of a text.
+/// Without order numbers and other words that have three digits or more.
+pub fn without_codes(text: &str) -> String {
+    let words = text.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '-');
+    let codes = words.filter(|word| word.chars().filter(char::is_ascii_digit).count() >= 3);
+    codes.fold(text.to_owned(), |text, code| text.replacen(code, " ", 1))
+}
+
+/// Whether the entry's phrasings have every content word of a text, apart from an order's number.
 pub fn covers(faqs: &[Arc<Answers>], entry: &Entry, text: &str) -> bool {
-    subject_of(faqs, entry).is_some_and(|(faq, subject)| subject.covers(&faq.plain(text)))
+    let bare = without_codes(text).to_lowercase();
+    let bare = ["order number", "order", "订单号", "订单"].iter().fold(bare, |text, word| text.replace(word, " "));
+    subject_of(faqs, entry).is_some_and(|(faq, subject)| subject.covers(&faq.plain(&bare)))
 }
 
 /// Whether the question narrows the entry's subject to something that the entry does not speak of.
 fn asks_for_more(faqs: &[Arc<Answers>], entry: &Entry, text: &str, ranked: &[Scored<'_>]) -> bool {
     let Some((faq, subject)) = subject_of(faqs, entry) else { return false };
-    let text = faq.plain(text);
+    let text = faq.plain(&without_codes(text));
     let answer = faq.plain(&entry.answer);
     let mut rivals = ranked.iter().filter_map(|rival| faq.subject_of(rival.found.entry));
     subject.is_qualified_by(&text, &answer) || rivals.any(|rival| subject.is_joined_with(rival, &text, &answer))
@@ -174,6 +186,15 @@ pub fn other_matters<'t>(faqs: &[Arc<Answers>], entry: &Entry, text: &'t str) ->
     };
     clauses.retain(|clause| subject.is_missed_by(&faq.plain(clause)) && stands_alone(clause));
     clauses
+}
+
+/// For a message that no entry answers as a whole: the entry for the first of its several matters that has one.
+pub fn first_matter<'a>(faqs: &'a [Arc<Answers>], text: &str) -> Option<EntryRef<'a>> {
+    clauses(text).filter(|clause| asks(clause)).take(CHOICES_MAX).find_map(|clause| {
+        let sure = match_entries(faqs, clause, None, 0).sure?;
+        let others = other_matters(faqs, sure.entry, text);
+        (!others.is_empty() && !others.contains(&clause)).then_some(sure)
+    })
 }
 
 /// Each with the sign that ends it. A point or a comma inside a number or an address ends nothing.

@@ -25,11 +25,13 @@ const DENIALS: [&str; 21] = [
 ];
 /// Chinese words in which one of those denies nothing.
 const NOT_DENIALS: [&str; 11] = ["要不", "不能", "不了", "不会", "不到", "不知道", "不好意思", "别的", "别人", "区别", "特别"];
+/// What has not happened so far, in the perfect tense.
+const NOT_YET: [&str; 3] = ["hasn't", "has not", "还没"];
 /// Characters of the longest Chinese function word.
 const FUNCTION_CHARS_MAX: usize = 3;
 /// Percent of an entry's key words that a question about something unknown must lack to be a near miss.
 const LACKING_PERCENT: usize = 30;
-/// More words before a subject are background, and no qualifier.
+/// More words beside a subject are background, and no qualifier.
 const QUALIFIER_WORDS_MAX: usize = 2;
 
 /// A stem cut to six letters, or one Chinese character.
@@ -88,18 +90,30 @@ impl Subject {
         content(&words(plain)).all(|word| self.known.contains(&word))
     }
 
-    /// Whether a plain text is a phrasing with a qualifier that neither the phrasings nor the answer have, as in "express shipping".
+    /// Whether a plain text narrows a phrasing by a word that neither the phrasings nor the answer have: "express shipping",
+    /// "shipping to Canada", or "return a fish" for "return a tank".
     pub(crate) fn is_qualified_by(&self, plain: &str, answer: &str) -> bool {
         let answer = words(answer);
-        let is_qualified = |question: &[Word], phrasing: &[Word]| {
+        let is_new = |word: &Word| word.is_content && !self.known.contains(word) && !answer.contains(word);
+        let is_inserted = |question: &[Word], phrasing: &[Word]| {
             let head = question.iter().zip(phrasing).take_while(|(a, b)| a == b).count();
-            let Some(added) = question[head..].strip_suffix(&phrasing[head..]) else { return false };
-            phrasing.get(head).is_some_and(|word| word.is_content)
-                && added.last().is_some_and(|word| word.is_content)
-                && content(added).any(|word| !self.known.contains(&word) && !answer.contains(&word))
-                && content(added).count() <= QUALIFIER_WORDS_MAX
+            question[head..].strip_suffix(&phrasing[head..]).is_some_and(|added| {
+                phrasing.get(head).is_none_or(|word| word.is_content)
+                    && added.last().is_some_and(|word| word.is_content)
+                    && added.iter().any(is_new)
+                    && content(added).count() <= QUALIFIER_WORDS_MAX
+            })
         };
-        clauses(plain).any(|question| self.phrasings.iter().any(|phrasing| is_qualified(&question, phrasing)))
+        // In Chinese a qualifier joins its subject, and has two characters at least.
+        let is_compound =
+            |three: &[Word]| is_han(three[2].stem[0]) && self.key.contains(&three[2]) && three[..2].iter().all(is_new);
+        clauses(plain).any(|question| {
+            let has_subject = !self.key.is_empty() && self.key.iter().all(|word| question.contains(word));
+            let is_replaced =
+                |phrasing: &[Word]| has_subject && question.iter().any(is_new) && self.is_substitution(&question, phrasing);
+            has_subject && question.windows(3).any(is_compound)
+                || self.phrasings.iter().any(|phrasing| is_inserted(&question, phrasing) || is_replaced(phrasing))
+        })
     }
 
     /// Whether a clause that is about this subject also names a rival's, as "postage for a return" does.
@@ -154,12 +168,18 @@ pub(crate) fn denies(question: &str, phrasings: impl Iterator<Item = String>) ->
     !denied.is_disjoint(&known)
 }
 
-/// The first content word after each denial, within its clause.
+/// Whether a plain text asks for a reason.
+pub(crate) fn asks_why(plain: &str) -> bool {
+    plain.split(|letter: char| !letter.is_ascii_alphabetic()).any(|word| word == "why") || plain.contains("为什么")
+}
+
+/// The first content word after each denial, within its clause. "Why has it not come?" and "it has not come yet" wish that it had.
 fn denied_words(plain: &str) -> BTreeSet<Word> {
     let text = NOT_DENIALS.iter().fold(plain.to_owned(), |text, word| text.replace(word, ","));
     let is_in_word = |letter: Option<char>| letter.is_some_and(|letter| letter.is_ascii_alphanumeric() || letter == '\'');
     let mut denied = BTreeSet::new();
-    for clause in text.split([',', '.', ';', '!', '?']) {
+    let is_wish = |clause: &str| asks_why(clause) || NOT_YET.iter().any(|words| clause.contains(words));
+    for clause in text.split([',', '.', ';', '!', '?']).filter(|clause| !is_wish(clause)) {
         for (at, denial) in DENIALS.iter().flat_map(|denial| clause.match_indices(denial)) {
             let before = clause[..at].chars().next_back();
             let rest = &clause[at + denial.len()..];

@@ -83,8 +83,8 @@ async fn a_signed_in_customer_gets_an_order_and_refunds_from_the_mcp_shop() {
     assert_eq!(shop.paid(), ["A1001", "W1000"]);
     let waiting = || get(&node, Site::ADMIN, "~/tool-calls?view=waiting")["calls"][0].take();
     assert_eq!(waiting()["later_messages"], json!([]));
-    wei.asks(&node, "Hold on, maybe I will keep it", "").await;
-    assert_eq!(waiting()["later_messages"], json!(["Hold on, maybe I will keep it"]));
+    wei.asks(&node, "Actually I will keep the order", "to a person").await;
+    assert_eq!(waiting()["later_messages"], json!(["Actually I will keep the order"]));
     let call = text(&waiting()["call"]);
     assert_eq!(post(&node, Site::ADMIN, &format!("~/tool-calls/{call}/approve"), Value::Null).status, 200);
     wei.hears(&node, "We have refunded 480.00 USD").await;

@@ -96,7 +96,7 @@ async fn each_matter_of_a_message_gets_a_reply() {
     let node = site.start();
     for (message, first, second) in [
         ("How much is delivery? Also one tin was missing.", "free from 30", "1. Something is missing"),
-        ("什么时候发货？另外杯子是碎的", "48 小时内发货", "人工"),
+        ("什么时候发货？另外杯子是碎的", "48 小时内发货", "收到的东西坏了"),
     ] {
         let mut customer = Customer::visitor(&node).await;
         customer.asks(&node, message, first).await;
@@ -112,14 +112,17 @@ async fn a_look_up_stays_open_for_another_order_number() {
     let (mut wei, reply) = converse(&node, Customer::member(&node, "wei").await, "我的订单到哪了？|A10011|A1001").await;
     assert!(reply.contains("订单 A1001 已发货"), "{reply}");
     wei.asks(&node, "那A1002呢", "订单 A1002").await;
+    wei.asks(&node, "我的订单A1001到哪了", "订单 A1001").await;
     wei.asks(&node, "帮我查一下订单 iPhone15", "订单号是多少").await;
     wei.asks(&node, "我要退款", "订单").await;
     wei.asks(&node, "运费多少钱", "包邮").await;
     wei.asks(&node, "我要退款", "订单").await;
     wei.asks(&node, "算了不退了", "还有什么可以帮您").await;
-    wei.asks(&node, "I want a refund of half of A1001", "Did you mean").await;
-    wei.asks(&node, "I want a refund for order ZZ105", "").await;
-    wei.asks(&node, "A1001", "25.00 USD").await;
+
+    let mut ada = Customer::member(&node, "ada").await;
+    ada.asks(&node, "I want a refund of half of B2001", "Did you mean").await;
+    ada.asks(&node, "I want a refund for order ZZ105", "").await;
+    ada.asks(&node, "B2001", "18.00 USD").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -167,7 +170,9 @@ async fn only_a_customer_whose_last_question_was_answered_counts_as_contained() 
         if exit != "served" {
             // The turn is logged after its message.
             until("the turn", || {
-                (customer.transcript(&node).as_array()?.last()?["n"].as_u64()? > customer.seen.into()).then_some(())
+                let items = customer.transcript(&node);
+                let newest = items.as_array()?.iter().rfind(|item| item["item"] != "explained")?;
+                (newest["item"] == "annotated").then_some(())
             });
             soon("the end", customer.page(&node).await.leave()).await;
         }

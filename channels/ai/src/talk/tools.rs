@@ -68,6 +68,10 @@ impl Talk {
         self.proposal.as_ref().is_some_and(|proposal| proposal.is_asked)
     }
 
+    pub(super) fn awaits_approval(&self) -> bool {
+        self.write.as_ref().is_some_and(|write| write.step["state"] == "awaiting_approval")
+    }
+
     /// Takes each item of the transcript, in order.
     pub(super) fn follow_proposal(&mut self, item: &TranscriptItem) {
         if matches!(item.item, Item::Annotated { kind: Annotation::ToolCall }) {

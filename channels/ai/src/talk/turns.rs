@@ -211,6 +211,11 @@ impl Talk {
             _ if self.tries_subject || self.heard.is_empty() => {}
             Output::Paused => {}
             Output::HandOver(reason) => self.give_up_on_oldest(reason),
+            // The customer may be taking the request back, and only a person can stop it.
+            Output::Unsure(_) | Output::PartOfAnswer(..) | Output::LooseAction(_) if self.awaits_approval() => {
+                self.give_up_on_oldest(Reason::Misses);
+            }
+            Output::LooseAction(entry) => self.use_output(Output::Answer(entry.found, entry.action), modes),
             Output::Unsure(entries) => match self.forms().started_by(&oldest).cloned() {
                 Some(form) => {
                     self.pop();

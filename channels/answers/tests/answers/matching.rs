@@ -37,12 +37,12 @@ fn embeddings_answer_only_with_a_lead_and_in_the_language_of_the_question() {
         let found = match_entries(&faqs, text, Some(&meanings), 8);
         (found.sure.map(|sure| sure.entry.answer.as_str()), found.choices.len())
     };
-    assert_eq!(ask("cash?", &[0.9, 0.1, 0., 0.]), (Some("a"), 1));
-    assert_eq!(ask("现金呢", &[0.9, 0.1, 0., 0.]), (Some("c"), 1));
-    assert_eq!(ask("cash?", &[0.7, 0.65, 0., 0.]), (None, 2), "no lead");
-    assert_eq!(ask("cash?", &[0.2, 0., 0., 0.9]), (None, 0), "not similar");
+    assert_eq!(ask("cash", &[0.9, 0.1, 0., 0.]), (Some("a"), 1));
+    assert_eq!(ask("现金", &[0.9, 0.1, 0., 0.]), (Some("c"), 1));
+    assert_eq!(ask("cash", &[0.7, 0.65, 0., 0.]), (None, 2), "no lead");
+    assert_eq!(ask("cash", &[0.2, 0., 0., 0.9]), (None, 0), "not similar");
     assert_eq!(ask("jobs", &[0.6, 0., 0.8, 0.]), (None, 0), "nearer to what stays unanswered");
-    assert_eq!(ask("cash?", &[1., 0.]), (None, 0), "another model's vector");
+    assert_eq!(ask("cash", &[1., 0.]), (None, 0), "another model's vector");
     assert_eq!(ask("parking?", &[1., 0., 0., 0.]).0, Some("b"), "an entry's own phrasing");
     for report in ["The notes were torn", "钱都发霉了", "it arrived broken, what now?"] {
         assert_eq!(ask(report, &[0.9, 0.1, 0., 0.]), (None, 1), "{report} has the entry's topic, and asks something else");
@@ -116,9 +116,12 @@ fn a_narrower_question_gets_choices() {
         ("How much is express shipping?", false),
         ("How much is return shipping?", false),
         ("What does shipping cost for a return?", false),
+        ("How much is shipping to Canada?", false),
+        ("How do I return a fish?", false),
         ("请问运费多少钱", true),
         ("退货的话运费多少钱", false),
         ("海外运费多少钱", false),
+        ("到美国运费多少", false),
     ] {
         let found = match_entries(&faqs, question, None, 8);
         assert_eq!((found.sure.is_some(), found.choices.is_empty()), (is_answered, false), "{question}");
