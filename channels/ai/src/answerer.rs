@@ -90,7 +90,9 @@ impl Answerer {
         let faqs = self.faqs.all();
         let bare = without_codes(&question.text);
         if matches.sure.is_none() && !matches.is_denied && bare != question.text {
-            matches.sure = match_entries(faqs, &bare, None, SOURCES_MAX).sure.filter(|entry| entry.action.is_some());
+            matches.sure = match_entries(faqs, &bare, None, SOURCES_MAX)
+                .sure
+                .filter(|one| one.action.is_some() && covers(faqs, one.entry, &bare));
         }
         let unanswered = question.before.iter().rev().take_while(|line| line.by == Speaker::Customer);
         let burst = unanswered.fold(question.text.clone(), |burst, line| format!("{} {burst}", line.text));

@@ -118,7 +118,8 @@ pub fn match_entries<'a>(faqs: &'a [Arc<Answers>], text: &str, meanings: Option<
         matches.sure = (is_agreed || is_clear && !is_excluded && by_words.is_none() && is_answerable()).then_some(first.found);
         matches.similarity = Some((cosine, lead));
     }
-    matches.sure = matches.sure.filter(|sure| is_final || !asks_for_more(faqs, sure.entry, text, &ranked));
+    // A tool or a form asks for the details itself.
+    matches.sure = matches.sure.filter(|sure| is_final || sure.action.is_some() || !asks_for_more(faqs, sure.entry, text, &ranked));
     for one in ranked.iter().filter(|one| one.is_related && !is_excluded && one.score >= CHOICE_SHARE_MIN * first.score) {
         if matches.choices.len() < CHOICES_MAX && matches.choices.iter().all(|known| known.title() != one.found.title()) {
             matches.choices.push(one.found);

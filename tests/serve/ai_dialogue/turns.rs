@@ -121,7 +121,8 @@ async fn a_look_up_stays_open_for_another_order_number() {
 
     let mut ada = Customer::member(&node, "ada").await;
     ada.asks(&node, "I want a refund of half of B2001", "Did you mean").await;
-    ada.asks(&node, "I want a refund for order ZZ105", "").await;
+    ada.asks(&node, "I want a refund for order ZZ105", "One moment").await;
+    ada.hears(&node, "no such order").await;
     ada.asks(&node, "B2001", "18.00 USD").await;
 }
 
@@ -172,7 +173,7 @@ async fn only_a_customer_whose_last_question_was_answered_counts_as_contained() 
             until("the turn", || {
                 let items = customer.transcript(&node);
                 let newest = items.as_array()?.iter().rfind(|item| item["item"] != "explained")?;
-                (newest["item"] == "annotated").then_some(())
+                (newest["item"] == "other").then_some(())
             });
             soon("the end", customer.page(&node).await.leave()).await;
         }
@@ -191,5 +192,5 @@ async fn only_a_customer_whose_last_question_was_answered_counts_as_contained() 
     let (waiting, _) = converse(&node, Customer::visitor(&node).await, "转人工").await;
     waiting.handed_over(&node);
     let total = until("the hand-over", || Some(report("queues")["total"].take()).filter(|total| total["ai_handled"] == 9));
-    assert_eq!(json!([total["open"], total["ai_containment"]]), json!([1, 1.0 / 3.0]));
+    assert_eq!(json!([total["open"], total["ai_containment"]]), json!([1, 0.3333]));
 }

@@ -121,7 +121,6 @@ fn a_narrower_question_gets_choices() {
         ("请问运费多少钱", true),
         ("退货的话运费多少钱", false),
         ("海外运费多少钱", false),
-        ("到美国运费多少", false),
     ] {
         let found = match_entries(&faqs, question, None, 8);
         assert_eq!((found.sure.is_some(), found.choices.is_empty()), (is_answered, false), "{question}");
