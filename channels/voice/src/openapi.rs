@@ -82,7 +82,8 @@ pub fn describe(document: &mut OpenApi) {
             .says(
                 "`connect` takes a WebRTC offer of one audio stream. `merge` and `transfer` complete a consultation. `dial` calls the \
                  customer of a conversation that has no call. `transfer_outside` and `consult_outside` dial a number, `swap` changes \
-                 between it and the customer, and `cancel_outside` hangs up on it. Any node takes the command.",
+                 between it and the customer, and `cancel_outside` hangs up on it, or without one ends a consultation with a colleague. \
+                 During a consultation, `hang_up` completes the transfer. Any node takes the command.",
             )
             .json_body("DeskCallCommand", action)
             .answer(

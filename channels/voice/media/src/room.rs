@@ -206,6 +206,17 @@ impl Room {
         answer.await.ok()
     }
 
+    /// Counts a SIP peer's silence from now on, also if it was reported as [`Event::Lost`].
+    pub async fn restart_media_timeout(&self, id: LegId) {
+        let restart = |leg: &mut Leg| {
+            if let Connected::Rtp(stream) = &mut leg.link {
+                stream.heard = Instant::now();
+                leg.is_reported_lost = false;
+            }
+        };
+        self.with(id, restart).await;
+    }
+
     /// Sets whom a leg hears, and what is repeated to it while nothing else plays.
     pub async fn route(&self, id: LegId, hears: Vec<LegId>, background: Option<Clip>) {
         let route = move |leg: &mut Leg| {

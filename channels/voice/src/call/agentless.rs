@@ -76,8 +76,11 @@ impl Call {
 
     /// Enters a phase, and says these parts instead of whatever was being said.
     pub(super) async fn announce_parts(&mut self, phase: Phase, parts: Vec<Part>) {
-        if self.agentless.speaker.take().is_none() {
+        // In these phases, a mailbox may yet turn out to be talking.
+        if !matches!(phase, Phase::Message | Phase::Survey | Phase::Closing(Cause::Machine)) {
             self.room.remove(DETECTOR).await;
+        }
+        if self.agentless.speaker.take().is_none() {
             self.room.add(ANNOUNCER, Link::Virtual { listens: false }).await;
             self.room.route(CUSTOMER, vec![ANNOUNCER], None).await;
         }
@@ -109,6 +112,12 @@ impl Call {
                 }
             }
         }));
+    }
+
+    pub(super) async fn stop_announcing(&mut self) {
+        self.agentless.speaker.iter_mut().for_each(|speaker| *speaker = Task::spawn(async {}));
+        self.cue += 1;
+        self.room.clear(ANNOUNCER).await;
     }
 
     pub(super) async fn start_agentless(&mut self) -> Step {

@@ -203,9 +203,10 @@ impl Call {
             sip::Event::Answered if is_connected => {}
             sip::Event::Answered if self.must_confirm(agent.seat) => self.ask_to_accept(leg).await,
             sip::Event::Answered => self.on_connected(leg).await?,
-            // Before the two have heard each other, it is the phone that failed, not the call that is over.
+            // A caller who asked for an agent and has not heard one yet is owed another.
             sip::Event::Ended(sip::End::HungUp)
-                if is_connected && (self.audio.is_bridged || self.audio.is_held || self.stage != Stage::Queue) =>
+                if is_connected
+                    && (self.audio.is_bridged || self.audio.is_held || self.stage != Stage::Queue || self.is_agents_call()) =>
             {
                 self.hang_up(agent, leg).await?;
             }
@@ -215,7 +216,7 @@ impl Call {
         Ok(())
     }
 
-    /// A guest leaves. The agent who has the contact ends the call, or leaves the customer to the outside number.
+    /// A guest leaves. The agent who has the contact ends the call, or leaves the customer to a colleague or the outside number.
     pub(super) async fn hang_up(&mut self, agent: CallAgent, leg: LegId) -> Step {
         if agent.role.is_none() {
             let is_transfer = match self.outside_purpose() {
@@ -224,7 +225,8 @@ impl Call {
                 purpose => purpose == Some(Purpose::Transfer),
             };
             if !is_transfer {
-                return self.end(Cause::Agent).await;
+                let Some(colleague) = self.successor() else { return self.end(Cause::Agent).await };
+                return if self.leave_to(agent, colleague).await? { Ok(()) } else { self.give_up_on(leg).await };
             }
             if let Some(Party { kind: Kind::Phone { connection }, is_connected, .. }) = self.party(leg) {
                 (*connection, *is_connected) = (None, false);
@@ -233,7 +235,7 @@ impl Call {
             }
             return self.complete_outside().await;
         }
-        self.log.command(agent.seat, SeatAct::End { claim: agent.offer.claim() }).await?;
+        self.dismiss(agent).await?;
         self.look(0).await
     }
 
@@ -310,10 +312,15 @@ impl Call {
         Ok(())
     }
 
-    /// The caller goes back to their place, and no claim stays behind.
+    /// The caller stays with a colleague in the call or goes back to their place, and no claim stays behind.
     pub(super) async fn give_up_on(&mut self, leg: LegId) -> Step {
         let Some(agent) = self.party(leg).map(|party| party.agent) else { return Ok(()) };
         let has_contact = agent.has_accepted && agent.role.is_none() && !agent.is_ai;
+        if let Some(colleague) = self.connected_colleague().filter(|_| has_contact && self.owns_contact)
+            && self.leave_to(agent, colleague).await?
+        {
+            return Ok(());
+        }
         if has_contact && !self.owns_contact && !self.view.is_callback {
             // It is a chat, or the agent's own call: the agent keeps the contact.
             return self.end(Cause::NoAnswer).await;

@@ -2,6 +2,7 @@
 
 use super::agents::{Kind, Party};
 use super::caller::{Dialling, Stage};
+use super::reachable::is_colleague;
 use super::{CUSTOMER, Call, Cause, Step};
 use crate::prompts;
 use crate::recording::{Recorder, Track};
@@ -66,7 +67,7 @@ impl Call {
             hears.extend((is_live || self.stage == Stage::Dialling(Dialling::EarlyMedia)).then_some(CUSTOMER));
             plan.routes.push((party.leg, hears, (self.stage == Stage::Dialling(Dialling::Ringing)).then_some(Background::Ringing)));
         }
-        let is_kept = is_live && !self.audio.is_paused;
+        let is_kept = is_live && !self.audio.is_paused && !self.audio.is_in_intro;
         if self.stage == Stage::Voicemail(true) {
             plan.recorded = vec![CUSTOMER];
         } else if is_kept && self.line.config.settings.record {
@@ -93,8 +94,10 @@ impl Call {
         if self.is_over {
             return Ok(());
         }
+        // A campaign's customer must hear the agent within two seconds, so the announcement plays beside the agent's voice.
+        let talks_over_intro = self.campaign.is_some() && self.is_agents_call() && self.has_person();
         let is_open = matches!(self.stage, Stage::Queue | Stage::Leaving(Cause::Agent))
-            && !self.audio.is_in_intro
+            && (!self.audio.is_in_intro || talks_over_intro)
             && !self.awaits_first_agent();
         let is_bridged = is_open && self.parties.iter().any(|party| self.faces_customer(party));
         if !std::mem::replace(&mut self.audio.is_bridged, is_bridged) && is_bridged {
@@ -164,8 +167,10 @@ impl Call {
         Ok(())
     }
 
-    /// The next agent does not inherit a hold or a pause. A colleague who only leaves changes nothing.
+    /// The next agent does not inherit a hold or a pause. A colleague who only leaves changes neither.
     pub(super) async fn reset_controls(&mut self) -> Step {
+        // The next consultation is private again.
+        self.audio.is_merged &= self.outside.is_some() || self.view.agents.iter().any(is_colleague);
         let owner =
             self.parties.iter().find(|party| party.agent.has_accepted && party.agent.role.is_none()).map(|party| party.agent.offer);
         if std::mem::replace(&mut self.audio.controlled_by, owner) != owner && !self.is_over {

@@ -15,7 +15,7 @@ use tidegate_model::record::Exit;
 use tidegate_model::{Millis, ReasonName};
 use tokio::time::Instant;
 
-/// The mark after the greeting and the consent announcement. No agent is connected before it.
+/// The mark after the greeting and the consent announcement. Nothing is recorded before it, and only a campaign's agent is heard.
 pub(super) const INTRO: &str = "intro";
 /// Items that are searched for a peak plan's offer.
 const OFFER_LOOK_BACK: u32 = 16;
@@ -205,7 +205,7 @@ impl Call {
     }
 
     /// For a caller whom no queue takes: the overflow number, or else voicemail, or else goodbye.
-    async fn turn_away(&mut self, cause: Cause) -> Step {
+    pub(super) async fn turn_away(&mut self, cause: Cause) -> Step {
         let number = self.overflow_number(cause);
         (self.stage, self.due, self.cue, self.menu.refusal) = (Stage::Deciding, None, self.cue + 1, Some(cause));
         let why = if cause == Cause::Closed { "closed" } else { "busy" };

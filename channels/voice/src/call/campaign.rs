@@ -39,6 +39,10 @@ pub(crate) struct Campaign {
     /// Logs the answer, while the call goes on listening.
     logging: Option<JoinHandle<()>>,
     waiting: Option<Waiting>,
+    /// Whether its queue had a ready agent when the customer was dialled.
+    was_staffed: bool,
+    /// The message for a machine was begun a second time.
+    has_restarted: bool,
     /// The result to report if the call ends now; none if the tenant knows it.
     pub(super) result: Option<AttemptResult>,
 }
@@ -54,7 +58,17 @@ struct Waiting {
 
 impl Campaign {
     pub(crate) fn new(script: Script, clips: Clips) -> Self {
-        Self { script, clips, greeting: Greeting::default(), ring_timer: None, logging: None, waiting: None, result: None }
+        Self {
+            script,
+            clips,
+            greeting: Greeting::default(),
+            ring_timer: None,
+            logging: None,
+            waiting: None,
+            was_staffed: false,
+            has_restarted: false,
+            result: None,
+        }
     }
 }
 
@@ -78,8 +92,36 @@ impl Call {
         if campaign.script.mode != Mode::Preview {
             self.dial();
             self.stage = Stage::Campaign(Phase::Ringing);
+            let is_staffed = self.is_campaign_staffed().await == Some(true);
+            self.campaign.iter_mut().for_each(|campaign| campaign.was_staffed = is_staffed);
         }
         Ok(())
+    }
+
+    /// Nothing if that is unknown, or the call needs no agent.
+    async fn is_campaign_staffed(&self) -> Option<bool> {
+        let script = &self.campaign.as_ref().filter(|campaign| !campaign.script.mode.is_agentless())?.script;
+        self.log.host.ports.ingress.is_staffed(self.log.tenant, self.line.account.account, script.attempt.queue).await.ok()
+    }
+
+    /// Stops the ringing once the last agent has paused or left, because an answer could only be abandoned.
+    pub(super) async fn cancel_without_agents(&mut self) -> Step {
+        let is_ringing = self.stage == Stage::Campaign(Phase::Ringing);
+        let was_staffed = self.campaign.as_ref().is_some_and(|campaign| campaign.was_staffed);
+        if is_ringing && was_staffed && self.is_campaign_staffed().await == Some(false) {
+            self.end(Cause::Agent).await?;
+        }
+        Ok(())
+    }
+
+    /// A preview's agent may have lost their audio while the customer's phone rang.
+    pub(super) fn await_previewing_agent(&mut self) {
+        let is_alone = !self.has_person();
+        if let Some(campaign) = self.campaign.as_mut().filter(|_| is_alone) {
+            let since = Instant::now();
+            campaign.waiting = Some(Waiting { since, until: since + CONNECT, has_greeted: true, agent: None });
+            campaign.result = Some(AttemptResult::Abandoned);
+        }
     }
 
     pub(super) fn start_ring_time(&mut self) {
@@ -111,16 +153,26 @@ impl Call {
 
     /// Takes 20 ms of the customer's audio. These frames also make the call look at its two seconds.
     pub(super) async fn on_greeting(&mut self, frame: &[u8]) -> Step {
-        let Some(Campaign { greeting, waiting, .. }) = self.campaign.as_deref_mut() else { return Ok(()) };
+        let Some(Campaign { greeting, waiting, script, has_restarted, .. }) = self.campaign.as_deref_mut() else { return Ok(()) };
         greeting.hear(frame.iter().map(|byte| Law::Mu.decode(*byte)));
         if let Some(waiting) = waiting.as_mut().filter(|waiting| !waiting.has_greeted && greeting.has_begun()) {
             // The time runs from the end of a greeting, and this one has only now begun.
             (waiting.has_greeted, waiting.until) = (true, waiting.since + CONNECT);
         }
+        let is_in_doubt = script.settings.on_machine != OnMachine::Connect && greeting.may_be_late_machine();
         match (&self.stage, greeting.answerer()) {
             (Stage::Campaign(Phase::Greeting), Some(Answerer::Person)) => self.on_person().await?,
             (Stage::Campaign(Phase::Greeting), Some(Answerer::Machine)) => self.on_machine().await?,
             (Stage::Campaign(Phase::MachineGreeting), _) if greeting.is_machine_recording() => self.leave_message().await,
+            // What the customer says to an open question is an answer, however long.
+            (Stage::Campaign(Phase::Message | Phase::Survey), _) if !is_in_doubt || self.survey.question().is_some() => {
+                self.room.remove(DETECTOR).await;
+            }
+            (Stage::Campaign(Phase::Message | Phase::Survey), _) if greeting.is_late_machine() => self.on_machine().await?,
+            (Stage::Campaign(Phase::Closing(Cause::Machine)), _) if !*has_restarted && greeting.has_resumed() => {
+                *has_restarted = true;
+                self.await_beep().await;
+            }
             _ => {}
         }
         Ok(())
@@ -132,9 +184,15 @@ impl Call {
             campaign.result = Some(AttemptResult::Machine);
             return self.end(Cause::Machine).await;
         }
-        (self.stage, self.due) = (Stage::Campaign(Phase::MachineGreeting), Some(Instant::now() + GREETING_MAX));
+        self.await_beep().await;
         // At once, because it frees the agent who was kept for this call.
         self.end_attempt(AttemptResult::MessageLeft).await
+    }
+
+    async fn await_beep(&mut self) {
+        self.stop_announcing().await;
+        self.stage = Stage::Campaign(Phase::MachineGreeting);
+        self.due = Some(Instant::now() + GREETING_MAX);
     }
 
     pub(super) async fn on_person(&mut self) -> Step {
@@ -241,6 +299,10 @@ impl Call {
         let Some(sip) = self.customer.as_ref().map(Connection::summary) else { return Some(AttemptResult::Cancelled) };
         Some(match (cause, failure) {
             (Cause::Shutdown | Cause::Failed, _) => AttemptResult::Lost,
+            // A call that may have rung counts against the row's limits, so only one that never left is cancelled.
+            (Cause::Agent, _) if self.stage == Stage::Campaign(Phase::Ringing) && sip.call_id.is_empty() => {
+                AttemptResult::Cancelled
+            }
             // The carrier is silent, or refuses us. That says nothing about the customer.
             (Cause::NoAnswer, _) if sip.provisional.or(sip.status).is_none() => AttemptResult::Failed,
             _ if sip.status == Some(403) => AttemptResult::Failed,

@@ -13,7 +13,6 @@ use tidegate_media::{Link, sound};
 use tidegate_model::SeatId;
 use tidegate_model::call::CallAgent;
 use tidegate_model::input::{SeatAct, TransferTo};
-use tidegate_model::output::Role;
 use tidegate_model::port::PortError;
 
 #[derive(Clone, Debug, Deserialize, Serialize)]
@@ -42,6 +41,7 @@ pub enum Action {
     },
     /// Changes between the customer and the outside number.
     Swap {},
+    /// Ends a consultation: with the outside number if there is one, and otherwise with colleagues.
     CancelOutside {},
     PauseRecording {},
     ResumeRecording {},
@@ -92,14 +92,15 @@ impl Call {
             Action::Swap {} | Action::Merge {} if self.second_call.is_some() => {
                 return unfit("this consultation was dialled on the phone; use its keys");
             }
+            Action::CancelOutside {} if self.outside.is_none() => {
+                if !self.end_consultation(seat).await? {
+                    return unfit("no colleague or outside number is in this call");
+                }
+            }
             Action::Swap {} | Action::CancelOutside {} => return self.control_outside(seat, &action).await,
             Action::Merge {} | Action::Transfer {} if self.outside.is_some() => return self.control_outside(seat, &action).await,
             Action::Merge {} | Action::Transfer {} => {
-                let mut guests =
-                    self.parties.iter().filter(|party| party.is_connected && party.agent.has_accepted).map(|party| party.agent);
-                let Some(colleague) = guests.rfind(|agent| matches!(agent.role, Some(Role::Consult | Role::Conference))) else {
-                    return unfit("no colleague is connected to the call");
-                };
+                let Some(colleague) = self.connected_colleague() else { return unfit("no colleague is connected to the call") };
                 if matches!(action, Action::Transfer {}) {
                     let done = self.transfer(agent, colleague.seat).await?;
                     return self.look(0).await.map(|()| done.map(|()| Value::Null));

@@ -26,6 +26,8 @@ pub(crate) struct Connection {
     pub began: Instant,
     /// Since when the node that relays its SIP messages has been silent.
     pub cut_off: Option<Instant>,
+    /// While the peer has the call on hold: when it said so, or was last probed.
+    pub held_unprobed_since: Option<Instant>,
     pub talk: Stopwatch,
     pub hold: Stopwatch,
 }
@@ -59,6 +61,7 @@ impl Connection {
             progress: Progress::Trying,
             began: Instant::now(),
             cut_off: None,
+            held_unprobed_since: None,
             talk: Stopwatch::default(),
             hold: Stopwatch::default(),
         }

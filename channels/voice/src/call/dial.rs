@@ -75,6 +75,9 @@ impl Call {
 
     pub(super) async fn on_sip(&mut self, leg: LegId, event: sip::Event) -> Step {
         let Some(connection) = self.connection(leg) else { return Ok(()) };
+        if let sip::Event::Media(agreement) = &event {
+            connection.held_unprobed_since = (!agreement.sends() || !agreement.receives()).then(Instant::now);
+        }
         match &event {
             _ if connection.is_answered() || connection.direction == CallDirection::Inbound => {}
             sip::Event::Ringing => connection.progress = Progress::Ringing,
@@ -94,6 +97,7 @@ impl Call {
         }
         match event {
             sip::Event::Media(agreement) => self.room.set_media(leg, agreement).await,
+            sip::Event::Answered => self.room.restart_media_timeout(leg).await,
             sip::Event::Key(key) => self.room.signalled_key(leg, key).await,
             sip::Event::Refer(refer) => return self.on_refer(leg, refer).await,
             _ => {}
@@ -115,6 +119,12 @@ impl Call {
         self.customer = Some(Connection::new(&self.line, CallDirection::Outbound, self.line.config.caller_id(), &self.number));
         let dialler = Dialler::number(&self.slot.exchange, &self.line, &self.number);
         self.find_route(CUSTOMER, if self.campaign.is_some() { dialler.at_most_once() } else { dialler });
+    }
+
+    /// Whether the customer was called for an agent, and has not asked for one.
+    pub(super) fn is_agents_call(&self) -> bool {
+        self.customer.as_ref().is_some_and(|customer| customer.direction == CallDirection::Outbound)
+            && self.campaign.as_ref().is_none_or(|campaign| !campaign.script.mode.is_agentless())
     }
 
     /// Whether the customer has yet to answer our call.
@@ -145,6 +155,7 @@ impl Call {
                 self.route().await?;
                 self.log.event(CallEvent::Answered, SeatId::NONE, "").await?;
                 if self.campaign.is_some() {
+                    self.await_previewing_agent();
                     self.log.attempt(AttemptAct::Answered).await?;
                 }
             }

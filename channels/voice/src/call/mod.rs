@@ -3,6 +3,7 @@
 //! After every message it derives who hears whom from its state (`audio`), so no order of events leaves a wrong bridge.
 //! `caller` is the way through menu and queue, `agents` connects whoever has the contact, `commands` is what desks ask, and `talk`
 //! is speech. `dial` makes SIP legs, and `outside` and `refer` transfer calls. `campaign` is a campaign's call.
+//! `reachable` sees to it that no caller is left alone.
 //! The actor may wait for the log; SIP and audio go on in their own tasks meanwhile.
 
 mod agentless;
@@ -19,6 +20,7 @@ mod forms;
 mod menu;
 mod opt_outs;
 mod outside;
+mod reachable;
 mod record;
 mod refer;
 mod survey;
@@ -199,6 +201,8 @@ struct Call {
     is_new_transfer: bool,
     /// The agent whose phone has just refused a transfer, and until when that answer stands.
     passed_over: Option<(SeatId, Instant)>,
+    /// Since when the caller's queue has been closed and without agents.
+    deserted_since: Option<Instant>,
     /// The customer was erased during the call, or is being erased.
     is_erased: bool,
     saver: Option<crate::lost::Saver>,
@@ -276,6 +280,7 @@ impl Actor for CallActor {
             ticks: 0,
             is_new_transfer: false,
             passed_over: None,
+            deserted_since: None,
             is_over: false,
             is_erased: false,
             saver: None,
@@ -510,9 +515,8 @@ impl Call {
         let is_callers_turn = self.audio.is_bridged && !self.is_web && !self.is_assistant_speaking();
         let silence = self.form.wait(Instant::now(), is_callers_turn);
         self.on_keyed(silence).await?;
-        self.follow_cut_off_phones().await?;
-        self.give_up_on_agents().await?;
-        self.overflow_if_due().await?;
+        self.keep_caller_reachable().await?;
+        self.cancel_without_agents().await?;
         if !self.is_over && !self.is_leaving_menu() && self.due.take_if(|due| *due <= Instant::now()).is_some() {
             self.on_due().await?;
         }
@@ -539,6 +543,8 @@ impl Call {
         match event {
             Event::Connected(CUSTOMER) => self.answer(&Choice::default()).await?,
             Event::Connected(leg) => self.on_connected(leg).await?,
+            // A network may describe early media and send none. A leg that the room lacks has failed.
+            Event::Lost(CUSTOMER) if self.is_dialling() && self.room.silent_for(CUSTOMER).await.is_some() => {}
             Event::Lost(CUSTOMER) => self.end(if self.is_web { Cause::Customer } else { Cause::Silence }).await?,
             Event::Lost(leg) if self.is_outside(leg) || self.is_second_call(leg) => {
                 if self.connection(leg).is_some_and(|connection| connection.is_answered()) {
@@ -551,6 +557,11 @@ impl Call {
                 self.room.press(outside.map_or(CUSTOMER, |outside| outside.leg), key).await;
             }
             Event::Key(CUSTOMER, _) if self.is_leaving_menu() => {}
+            Event::Key(CUSTOMER, key) if self.is_talking_outside() && self.audio.is_bridged && !self.audio.is_held => {
+                if let Some(outside) = &self.outside {
+                    self.room.press(outside.leg, key).await;
+                }
+            }
             Event::Key(CUSTOMER, key) => self.on_key(key).await?,
             Event::Key(leg, key) => self.on_agent_key(leg, key).await?,
             Event::Mark(CUSTOMER, name) => self.on_played(&name).await?,

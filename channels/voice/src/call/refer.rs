@@ -13,7 +13,7 @@ use crate::sip;
 use tidegate_media::LegId;
 use tidegate_model::call::CallAgent;
 use tidegate_model::input::{SeatAct, TransferTo};
-use tidegate_model::output::Role;
+use tidegate_model::output::{Presence, Role};
 use tidegate_model::port::PortError;
 use tidegate_model::{OfferId, QueueName, SeatId};
 
@@ -67,7 +67,7 @@ impl Call {
             (Some((agent, first)), None) if first == leg => match self.target(&user) {
                 Target::Outside => self.refer_outside(leg, &user, Purpose::Transfer).await?,
                 Target::Colleague(seat) if seat == agent.seat => 403,
-                Target::Colleague(seat) => self.transfer_inside(agent, TransferTo::Seat(seat)).await?,
+                Target::Colleague(seat) => self.transfer_blind(agent, seat).await?,
                 Target::Queue(queue) => self.transfer_inside(agent, TransferTo::Queue(queue)).await?,
             },
             (_, None) if leg == CUSTOMER && self.stage == Stage::Queue => {
@@ -89,7 +89,20 @@ impl Call {
         Ok(100)
     }
 
-    async fn transfer_inside(&mut self, agent: CallAgent, to: TransferTo) -> Status {
+    /// The router would keep the caller waiting for a colleague who cannot take a call now.
+    async fn transfer_blind(&mut self, agent: CallAgent, to: SeatId) -> Status {
+        if self.view.agents.iter().all(|guest| guest.seat != to) {
+            let seats = &self.log.host.seats;
+            if !seats.snapshot(self.log.tenant, to).await.is_ok_and(|desk| desk.presence == Presence::Ready) {
+                return Ok(480);
+            } else if seats.status(self.log.tenant, to).await.is_ok_and(|status| status.is_in_call) {
+                return Ok(486);
+            }
+        }
+        self.transfer_inside(agent, TransferTo::Seat(to)).await
+    }
+
+    pub(super) async fn transfer_inside(&mut self, agent: CallAgent, to: TransferTo) -> Status {
         let outcome = self.log.command(agent.seat, SeatAct::Transfer { claim: agent.offer.claim(), to }).await?;
         let Some(n) = number(outcome) else { return Ok(480) };
         // The phone's BYE comes next, and must find that the contact is no longer its agent's.
@@ -161,10 +174,7 @@ impl Call {
             }
             (sip::Event::Ended(_), Target::Colleague(seat)) => {
                 if let Some(guest) = self.view.agents.iter().find(|agent| agent.seat == seat && agent.role.is_some()) {
-                    let decline = SeatAct::Decline { offer: guest.offer, reason: tidegate_model::ReasonName::NONE };
-                    self.log
-                        .command(seat, if guest.has_accepted { SeatAct::End { claim: guest.offer.claim() } } else { decline })
-                        .await?;
+                    self.dismiss(*guest).await?;
                 }
                 self.drop_second_call(487).await;
                 self.look(0).await?;

@@ -21,6 +21,11 @@ const PAUSE_MS: u32 = 600;
 /// From the first word: still talking after the first is a machine, and the second ends the search.
 const MACHINE_MS: u32 = 1_700;
 const DECIDED_MS: u32 = 1_900;
+/// After the first guess, a machine is speech without a pause that begins by the first time and lasts for the second.
+const LATE_START_MS: u32 = 5_000;
+const LATE_MACHINE_MS: u32 = 2_500;
+/// A sound after this time is no longer a machine's greeting or beep.
+const RESUMES_MS: u32 = 30_000;
 /// The silence after which a machine is taken to record. Its beep counts as part of its greeting.
 const RECORDS_MS: u32 = 2_000;
 
@@ -38,6 +43,8 @@ pub(crate) struct Greeting {
     sound_ms: u32,
     first_word_ms: Option<u32>,
     last_word_ms: u32,
+    /// The first word after the last pause.
+    speech_began_ms: u32,
 }
 
 impl Greeting {
@@ -46,6 +53,9 @@ impl Greeting {
         self.now_ms += FRAME_MS;
         self.sound_ms = if level > FLOOR.max(self.peak / BACKGROUND) { self.sound_ms + FRAME_MS } else { 0 };
         if self.sound_ms >= SOUND_MS && self.peak.max(level) >= VOICE {
+            if !self.has_begun() || self.now_ms - self.last_word_ms >= PAUSE_MS {
+                self.speech_began_ms = self.now_ms - SOUND_MS;
+            }
             (self.peak, self.last_word_ms) = (self.peak.max(level), self.now_ms);
             self.first_word_ms.get_or_insert(self.now_ms - SOUND_MS);
         }
@@ -67,6 +77,20 @@ impl Greeting {
             return Some(Answerer::Machine);
         }
         (self.now_ms - self.last_word_ms >= PAUSE_MS || self.now_ms - first >= DECIDED_MS).then_some(Answerer::Person)
+    }
+
+    pub(crate) const fn may_be_late_machine(&self) -> bool {
+        self.now_ms <= LATE_START_MS + LATE_MACHINE_MS + PAUSE_MS
+    }
+
+    /// Whether what was taken for a person has gone on like a machine.
+    pub(crate) const fn is_late_machine(&self) -> bool {
+        self.speech_began_ms <= LATE_START_MS && self.last_word_ms - self.speech_began_ms >= LATE_MACHINE_MS
+    }
+
+    /// Whether a machine that was taken to record has spoken or beeped since.
+    pub(crate) const fn has_resumed(&self) -> bool {
+        !self.is_machine_recording() && self.now_ms <= RESUMES_MS
     }
 
     pub(crate) const fn is_machine_recording(&self) -> bool {
@@ -92,6 +116,26 @@ mod tests {
             greeting.answerer()
         });
         (answerer.expect("a decision"), greeting.now_ms)
+    }
+
+    #[test]
+    fn long_speech_that_begins_late_is_a_machine_and_a_few_more_words_are_not() {
+        // Silence and speech take turns, in milliseconds.
+        for (rhythm, expected) in [
+            (&[1_200, 8_000][..], true),
+            (&[200, 400, 620, 8_000], true),
+            (&[3_000, 1_200, 300, 1_200, 300, 4_000], true),
+            (&[200, 400, 900, 400, 900, 2_000, 700, 1_500], false),
+            (&[6_000, 8_000], false),
+        ] {
+            let levels = rhythm.iter().zip([0, 4_000].into_iter().cycle());
+            let mut greeting = Greeting::default();
+            let is_machine = levels.flat_map(|(ms, level)| (0..ms / FRAME_MS).map(move |_| level)).any(|level| {
+                greeting.hear([level; FRAME].into_iter());
+                greeting.may_be_late_machine() && greeting.is_late_machine()
+            });
+            assert_eq!(is_machine, expected, "{rhythm:?}");
+        }
     }
 
     #[test]

@@ -53,6 +53,9 @@ pub(crate) struct Summary {
     pub reason: String,
 }
 
+/// No SIP status: as [`Command::ReferProgress`], it asks for a refresh of the session.
+pub(super) const PROBE: u16 = 0;
+
 pub(super) enum Command {
     /// To the first INVITE, with this status.
     Respond(u16),
@@ -99,6 +102,11 @@ impl Leg {
     /// Reports on the peer's transfer. A first status from 300 on refuses it, and any from 200 on is the last.
     pub(crate) async fn refer_progress(&self, status: u16) {
         self.send(Command::ReferProgress(status)).await;
+    }
+
+    /// Refreshes the session now. The dialog ends as failed if the peer does not know it, or does not respond.
+    pub(crate) async fn probe(&self) {
+        self.send(Command::ReferProgress(PROBE)).await;
     }
 
     pub(crate) fn summary(&self) -> Summary {
