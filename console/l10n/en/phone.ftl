@@ -68,6 +68,7 @@ dial-erase = Delete the last digit
 call-open = Open the conversation
 failure-unreachable = The server cannot be reached.
 call-cancel_outside = End outside call
+call-end-consultation = End consultation
 call-swap-customer = Talk to the customer
 call-swap-outside = Talk to the outside party
 call-state-monitor = Listening: nobody hears you

@@ -68,6 +68,7 @@ dial-erase = 删除最后一位
 call-open = 打开会话
 failure-unreachable = 无法连接服务器。
 call-cancel_outside = 挂断外线
+call-end-consultation = 结束咨询
 call-swap-customer = 切换到客户
 call-swap-outside = 切换到外线
 call-state-monitor = 监听中：双方都听不到您

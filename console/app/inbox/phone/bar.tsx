@@ -62,11 +62,12 @@ function controlsOf(chat: Chat, call: Call): Control[] {
     !role && lineOf(chat)?.records && sends("record", call.isPaused ? "resume_recording" : "pause_recording", Disc, { isPressed: call.isPaused }),
     mayCallOutside(chat) && { id: "outside", label: t("outside"), icon: PhoneForwarded, run: () => openOutside(chat) },
     !role && outside && sends("cancel-outside", "cancel_outside", Undo2, { tone: "plain" }),
+    !role && !outside && Boolean(call.colleague) && sends("end-consultation", "cancel_outside", Undo2, { tone: "plain", label: t("call-end-consultation") }),
     !role && (outside ? !outside.transferring && isOnTelephone(chat) : Boolean(call.colleague)) && sends("transfer", "transfer", PhoneForwarded, { tone: "plain" }),
     !role && outside && isConsulting && sends("swap", "swap", ArrowLeftRight, { tone: "plain", label: t(outside.held ? "call-swap-outside" : "call-swap-customer") }),
     !role && isConsulting && sends("merge", "merge", Users, { tone: "plain" }),
     // With an outside party, hanging up would complete the transfer, which has a button of its own.
-    (Boolean(role) || !outside) && sends("hang-up", "hang_up", PhoneOff, { label: t(role ? "call-leave" : "call-hang_up"), tone: "hang-up" }),
+    (Boolean(role) || !outside) && sends("hang-up", "hang_up", PhoneOff, { label: t(role || call.colleague ? "call-leave" : "call-hang_up"), tone: "hang-up" }),
   ].filter((one) => !!one);
 }
 
