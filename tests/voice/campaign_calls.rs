@@ -4,7 +4,7 @@ use super::phone::{Phone, Sip};
 use super::speech::{says, service};
 use super::{Centre, append, carrier, phones, prompt, site};
 use crate::serve::configured::Site;
-use crate::support::sip::{AGENT, CALLER, COLLEAGUE, Listener, SUPERVISOR, frames_with, until};
+use crate::support::sip::{AGENT, CALLER, COLLEAGUE, Listener, SUPERVISOR, frames_with, tone, until};
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -14,6 +14,7 @@ const MESSAGE: f32 = 1_500.0;
 const DIGIT: f32 = 1_900.0;
 const IS_AI: f32 = 2_300.0;
 const CONFIRMED: f32 = 2_700.0;
+const NOTICE: f32 = 3_100.0;
 const SURVEY: &str = "title = 'Survey'\nquestion = [{ id = 'solved', type = 'yes_no', ask = 'Solved?' }, \
                       { id = 'score', type = 'number', min = 1, max = 5, ask = 'Score?' }]\n\
                       [[rule]]\nself_service = true\nsay = 'Thanks.'\n";
@@ -150,6 +151,50 @@ fn a_person_is_connected_without_accept_and_early_media_is_no_answer() {
     let record = centre.last_record();
     assert!(record["direction"] == "outbound" && record["to"] == number(1) && record["hold_ms"].as_u64() > Some(0), "{record}");
     centre.is_clean();
+}
+
+#[test]
+fn the_agent_is_heard_beside_the_announcement_and_nothing_is_recorded_before_its_end() {
+    let [mut customer, mut agent] = [CALLER, AGENT].map(Phone::new);
+    let site = dialling_site("record = true", &(carrier(&customer) + &phones(&[agent.uri()])));
+    prompt(&site, "prompts/en/consent", NOTICE, 120_000);
+    let centre = Centre::of(site);
+    centre.ready(1);
+    centre.run_campaign("progressive", json!({ "on_machine": "connect" }), 1);
+    customer.answers();
+    agent.answers();
+    customer.hears(&[AGENT, NOTICE]);
+    agent.hears(&[CALLER, NOTICE]);
+    agent.hangs_up();
+    customer.is_hung_up_on();
+    centre.has_result(1, "connected");
+    assert!(!centre.told("ended agent").iter().any(|line| line.starts_with("recording")));
+    assert!(centre.last_record()["talk_ms"].as_u64() > Some(0));
+    assert_eq!(centre.seat(1)["presence"], "ready");
+}
+
+#[test]
+fn a_call_stops_ringing_when_the_last_agent_pauses() {
+    let (centre, mut customer, _agent) = centre("");
+    centre.run_campaign("progressive", json!({}), 1);
+    customer.rings();
+    centre.act(1, &json!({ "act": "pause", "reason": "break" }));
+    customer.expect("CANCEL");
+    centre.has_result(1, "no_answer");
+    assert_eq!(centre.last_record()["cause"], "agent");
+}
+
+#[test]
+fn a_mailbox_that_starts_late_gets_the_message_after_its_greeting() {
+    let (centre, mut customer, _agent) = centre("");
+    customer.audio.wire().speech = [tone(0.0, 0..9_600), tone(CALLER, 0..24_000)].concat();
+    centre.run_campaign("message", json!({ "message": { "recording": "bill" }, "on_machine": "leave_message" }), 1);
+    customer.answers();
+    centre.has_result(1, "message_left");
+    until("the greeting's end", || customer.audio.wire().speech.is_empty().then_some(()));
+    customer.audio.wire().heard.clear();
+    customer.is_hung_up_on();
+    assert!([NAME, MESSAGE].iter().all(|hertz| has_heard(&customer, *hertz)));
 }
 
 #[test]
@@ -376,6 +421,23 @@ mod nightly {
         customer.audio.wire().hertz = 0.0;
         customer.is_hung_up_on();
         assert!([NAME, MESSAGE, DIGIT].iter().all(|hertz| has_heard(&customer, *hertz)));
+    }
+
+    #[test]
+    fn a_message_starts_again_after_a_late_beep() {
+        let mut customer = Phone::new(0.0);
+        let site = dialling_site("", &carrier(&customer));
+        prompt(&site, "bill", MESSAGE, 3_000);
+        let centre = Centre::of(site);
+        customer.audio.wire().speech = tone(CALLER, 0..20_000);
+        centre.run_campaign("message", json!({ "message": { "recording": "bill" }, "on_machine": "leave_message" }), 1);
+        customer.answers();
+        is_played(&customer, MESSAGE);
+        says(&customer, 1_000.0);
+        customer.audio.wire().heard.clear();
+        customer.is_hung_up_on();
+        assert!(has_heard(&customer, NAME));
+        centre.has_result(1, "message_left");
     }
 
     #[test]

@@ -14,6 +14,8 @@ mod path;
 mod peers;
 pub mod phone;
 mod pjsip;
+mod random_calls;
+mod reachable;
 pub(crate) mod recordings;
 mod records;
 pub(crate) mod registrar;

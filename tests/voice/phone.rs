@@ -183,6 +183,15 @@ impl Phone {
         self.reply(&bye, "200 OK", "");
     }
 
+    /// Falls silent as after a restart, and refuses the next request of its call.
+    #[track_caller]
+    pub(super) fn forgets_its_call(&mut self) {
+        self.audio.wire().to = None;
+        let probe = self.expect("INVITE");
+        self.reply(&probe, "481 Call Does Not Exist", "");
+        self.is_hung_up_on();
+    }
+
     /// RFC 4733 events without the marker bit: two packets while the key is held, and three for its end.
     pub fn presses(&self, keys: &str) {
         let mut wire = self.audio.wire();

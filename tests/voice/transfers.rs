@@ -178,6 +178,8 @@ fn an_outside_consultation_is_cancelled_swapped_merged_and_completed_and_has_a_t
     centre.control(1, "merge");
     caller.hears(&[AGENT, OUTSIDE]);
     outside.hears(&[AGENT, CALLER]);
+    caller.presses("5");
+    until("the customer's key", || (outside.keys() == [7, 5]).then_some(()));
     centre.control(1, "transfer");
     [&mut agent, &mut caller, &mut outside].into_iter().for_each(Phone::is_hung_up_on);
     assert!(centre.told("ended time_limit").contains(&"ended served".to_owned()));
@@ -213,6 +215,9 @@ fn a_phone_transfers_to_a_colleague_and_to_a_queue() {
     let Scene { centre, caller, mut agent, mut colleague, .. } = Scene::new("", "");
     assert_eq!(refer(&mut agent, "202", None), 480, "the colleague is signed out");
     centre.ready(2);
+    centre.act(2, &json!({ "act": "pause", "reason": "break" }));
+    assert_eq!(refer(&mut agent, "202", None), 480, "the colleague is paused");
+    centre.ready(2);
     assert_eq!(refer(&mut agent, "201", None), 403, "its own extension");
     assert_eq!((refer(&mut agent, "202", None), result(&mut agent)), (202, 200));
     agent.is_hung_up_on();
@@ -237,6 +242,17 @@ fn an_outside_legs_record_names_the_agent_who_dialled_it() {
     let agent_of = |direction: &str| centre.get(&format!("/v1/tenants/1/calls?direction={direction}"))["calls"][0]["agent"].clone();
     until("the caller's record", || (agent_of("inbound") == "2").then_some(()));
     assert_eq!(agent_of("transfer"), "1");
+}
+
+#[test]
+fn a_phone_cannot_transfer_to_a_colleague_who_is_on_a_call() {
+    let Scene { centre, caller, mut agent, mut colleague, .. } = Scene::new("", "");
+    centre.ready(2);
+    let other = centre.call();
+    colleague.answers();
+    other.hears(&[COLLEAGUE]);
+    assert_eq!(refer(&mut agent, "202", None), 486);
+    caller.hears(&[AGENT]);
 }
 
 #[test]

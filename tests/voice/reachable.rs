@@ -1,0 +1,148 @@
+//! A caller always has somebody who can reach them, and is not cut off by an agent's slip.
+
+use super::path::closed;
+use super::phone::Phone;
+use super::{Centre, QUEUES, append, carrier, phones, prompt, site};
+use crate::serve::configured::Site;
+use crate::support::sip::{AGENT, CALLER, COLLEAGUE, Listener, frames_with, until};
+use serde_json::json;
+
+const NOTICE: f32 = 1_900.0;
+
+fn invite(centre: &Centre, role: &str) {
+    centre.act(1, &json!({ "act": "invite", "claim": centre.first(1, "claims")["claim"], "seat": "2", "role": role }));
+}
+
+#[test]
+fn an_agent_who_hangs_up_during_the_announcement_ends_their_own_call() {
+    let [mut customer, mut agent, mut colleague] = [CALLER, AGENT, COLLEAGUE].map(Phone::new);
+    let site = site("record = true\ndial = ['+1555*']", &(carrier(&customer) + &phones(&[agent.uri(), colleague.uri()])));
+    prompt(&site, "prompts/en/consent", NOTICE, 30_000);
+    let centre = Centre::of(site);
+    centre.ready(1);
+    centre.ready(2);
+    centre.desk(1, "lines/hotline/calls", &json!({ "id": "1", "number": "+15550142" }));
+    agent.answers();
+    customer.answers();
+    agent.hears(&[NOTICE]);
+    agent.hangs_up();
+    customer.is_hung_up_on();
+    centre.told("ended agent");
+    assert!(centre.seat(1)["presence"] == "ready" && !colleague.has("INVITE"));
+}
+
+#[test]
+fn an_agent_who_hangs_up_leaves_the_customer_with_the_colleague() {
+    let mut colleague = Phone::new(COLLEAGUE);
+    let (centre, mut caller, mut agent) = Centre::talking("", Phone::new(AGENT), &[&colleague]);
+    centre.ready(2);
+    invite(&centre, "consult");
+    colleague.answers();
+    agent.hears(&[COLLEAGUE]);
+    agent.hangs_up();
+    caller.hears(&[COLLEAGUE]);
+    colleague.hears(&[CALLER]);
+    centre.act(2, &json!({ "act": "invite", "claim": centre.first(2, "claims")["claim"], "seat": "1", "role": "conference" }));
+    agent.answers();
+    caller.hears(&[AGENT, COLLEAGUE]);
+    centre.control(2, "hang_up");
+    colleague.is_hung_up_on();
+    caller.hears(&[AGENT]);
+    // The colleague's phone still rings, and rings again for the transfer.
+    invite(&centre, "consult");
+    colleague.rings();
+    agent.hangs_up();
+    colleague.answers();
+    caller.hears(&[COLLEAGUE]);
+    assert!(!caller.has("BYE"));
+}
+
+#[test]
+fn a_consultation_ends_without_the_call_and_the_next_one_is_private() {
+    let mut colleague = Phone::new(COLLEAGUE);
+    let (centre, caller, agent) = Centre::talking("", Phone::new(AGENT), &[&colleague]);
+    centre.ready(2);
+    invite(&centre, "consult");
+    colleague.answers();
+    agent.hears(&[COLLEAGUE]);
+    centre.control(1, "merge");
+    colleague.hangs_up();
+    caller.hears(&[AGENT]);
+    invite(&centre, "consult");
+    colleague.answers();
+    caller.hears_music();
+    centre.control(1, "cancel_outside");
+    colleague.is_hung_up_on();
+    caller.hears(&[AGENT]);
+    agent.hears(&[CALLER]);
+    assert_eq!(centre.seat(2)["claims"], json!([]));
+    centre.desk(1, &format!("calls/{}", centre.conversation()), &json!({ "action": "cancel_outside" })).problem(409, "unfit");
+}
+
+#[test]
+fn a_caller_whose_queue_closes_without_agents_can_leave_a_message() {
+    let site = site("route.'*'.queue = 'office'\nvoicemail = { queue = 'billing', length_s = 2 }", "");
+    append(&site, "policy.toml", "[[queue]]\nname = 'office'\n");
+    prompt(&site, "prompts/en/closed", NOTICE, 200);
+    for name in ["voicemail-start", "voicemail-done", "goodbye"] {
+        prompt(&site, &format!("prompts/en/{name}"), 0.0, 20);
+    }
+    let centre = Centre::of(site);
+    let mut caller = centre.call();
+    centre.told("queued");
+    let policy = [include_str!("../../examples/serve/policy.toml"), QUEUES, &closed("closed = 'refuse'")].concat();
+    let put = centre.node.admin_request("PUT", "/v1/tenants/1/policy", Site::ADMIN, "application/toml", &policy);
+    assert_eq!(put.status, 200, "{}", put.text);
+    caller.is_hung_up_on();
+    assert!(frames_with(&caller.samples(), NOTICE).windows(8).any(|frames| frames == [true; 8]));
+    centre.told("ended voicemail");
+    assert_eq!(centre.contacts()[0]["queue"], "billing");
+}
+
+#[test]
+fn a_phone_that_restarts_during_its_hold_loses_the_caller_to_a_colleague() {
+    let mut colleague = Phone::new(COLLEAGUE);
+    let (centre, caller, mut agent) = Centre::talking("", Phone::new(AGENT), &[&colleague]);
+    centre.ready(2);
+    agent.invite("", "sendonly");
+    agent.forgets_its_call();
+    colleague.answers();
+    caller.hears(&[COLLEAGUE]);
+    assert_eq!(centre.seat(1)["presence"], "not_responding");
+}
+
+#[test]
+fn early_media_that_never_comes_does_not_end_the_ringing() {
+    let [mut customer, mut agent] = [CALLER, AGENT].map(Phone::new);
+    let centre = Centre::open("dial = ['+1555*']\nsip.media_timeout_s = 3", &(carrier(&customer) + &phones(&[agent.uri()])));
+    centre.ready(1);
+    centre.desk(1, "lines/hotline/calls", &json!({ "id": "1", "number": "+15550142" }));
+    agent.answers();
+    let invite = customer.expect("INVITE");
+    customer.reply(&invite, "183 Session Progress", &customer.sdp("sendrecv"));
+    until("more than the media timeout", || (agent.audio.wire().sequence > 230).then_some(()));
+    assert!(!customer.has("CANCEL"));
+    customer.picks_up(&invite);
+    agent.hears(&[CALLER]);
+    customer.audio.wire().to = None;
+    centre.told("ended silence");
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    fn a_silent_phone_that_answers_the_probe_keeps_its_hold() {
+        let (_centre, caller, mut agent) = Centre::talking("", Phone::new(AGENT), &[]);
+        agent.invite("", "sendonly");
+        agent.audio.wire().to = None;
+        for _ in 0..2 {
+            let probe = agent.expect("INVITE");
+            agent.reply(&probe, "200 OK", &agent.sdp("sendonly"));
+            agent.expect("ACK");
+        }
+        caller.hears_music();
+        agent.invite("", "sendrecv");
+        caller.hears(&[AGENT]);
+    }
+}
