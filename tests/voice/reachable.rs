@@ -111,25 +111,25 @@ fn a_phone_that_restarts_during_its_hold_loses_the_caller_to_a_colleague() {
     assert_eq!(centre.seat(1)["presence"], "not_responding");
 }
 
-#[test]
-fn early_media_that_never_comes_does_not_end_the_ringing() {
-    let [mut customer, mut agent] = [CALLER, AGENT].map(Phone::new);
-    let centre = Centre::open("dial = ['+1555*']\nsip.media_timeout_s = 3", &(carrier(&customer) + &phones(&[agent.uri()])));
-    centre.ready(1);
-    centre.desk(1, "lines/hotline/calls", &json!({ "id": "1", "number": "+15550142" }));
-    agent.answers();
-    let invite = customer.expect("INVITE");
-    customer.reply(&invite, "183 Session Progress", &customer.sdp("sendrecv"));
-    until("more than the media timeout", || (agent.audio.wire().sequence > 230).then_some(()));
-    assert!(!customer.has("CANCEL"));
-    customer.picks_up(&invite);
-    agent.hears(&[CALLER]);
-    customer.audio.wire().to = None;
-    centre.told("ended silence");
-}
-
 mod nightly {
     use super::*;
+
+    #[test]
+    fn early_media_that_never_comes_does_not_end_the_ringing() {
+        let [mut customer, mut agent] = [CALLER, AGENT].map(Phone::new);
+        let centre = Centre::open("dial = ['+1555*']\nsip.media_timeout_s = 3", &(carrier(&customer) + &phones(&[agent.uri()])));
+        centre.ready(1);
+        centre.desk(1, "lines/hotline/calls", &json!({ "id": "1", "number": "+15550142" }));
+        agent.answers();
+        let invite = customer.expect("INVITE");
+        customer.reply(&invite, "183 Session Progress", &customer.sdp("sendrecv"));
+        until("more than the media timeout", || (agent.audio.wire().sequence > 230).then_some(()));
+        assert!(!customer.has("CANCEL"));
+        customer.picks_up(&invite);
+        agent.hears(&[CALLER]);
+        customer.audio.wire().to = None;
+        centre.told("ended silence");
+    }
 
     #[test]
     fn a_silent_phone_that_answers_the_probe_keeps_its_hold() {
