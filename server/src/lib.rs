@@ -59,6 +59,7 @@ mod deletion;
 mod doctor;
 mod edge;
 mod features;
+mod file_room;
 mod forms;
 mod forwarding;
 mod history;

@@ -2,6 +2,7 @@
 
 use crate::channels::Accounts;
 use crate::channels::web::Web;
+use crate::file_room::FileRoom;
 use crate::resources::{Follower, InForce};
 use futures_util::future::BoxFuture;
 use std::collections::BTreeSet;
@@ -20,6 +21,7 @@ pub(crate) struct Limits {
     /// None where no customer is ever refused.
     pub(crate) admission: Option<Arc<Admission>>,
     pub(crate) files: Vec<Files>,
+    pub(crate) file_room: Arc<FileRoom>,
     pub(crate) sockets: Weak<tidegate_channels::Handle>,
     pub(crate) api: Api,
     pub(crate) history: History,
@@ -46,8 +48,9 @@ impl Limits {
             let (weight, priority) = admission_share(now);
             set_admission_share(admission, tenant, weight, &priority);
         }
+        self.file_room.set_quota(tenant, quotas.files_mib);
         for files in &self.files {
-            set_file_quota(files.store(), tenant, quotas.files_mib.map(|mib| u64::from(mib) << 20));
+            set_file_quota(files.store(), tenant, Some(self.file_room.quota(tenant)));
         }
         if let Some(sockets) = self.sockets.upgrade() {
             tidegate_channels::internal::set_session_rate(&sockets, tenant, quotas.web_sessions_per_second);

@@ -1,5 +1,7 @@
 //! Recordings and voicemail: stereo, transcription, and what a crash leaves.
 
+mod room;
+
 use super::path::played;
 use super::phone::Phone;
 use super::speech::{QUESTION, service};

@@ -10,3 +10,8 @@ pub use crate::trace::{SipTrace, TraceCommand, TraceReply, TraceSettings, Traced
 pub fn listener_of(line: &crate::Config) -> &crate::settings::Listener {
     &line.settings.sip
 }
+
+/// Whether a line records calls or takes voicemail.
+pub fn stores_audio(line: &crate::Config) -> bool {
+    line.settings.record || line.settings.voicemail.is_some()
+}

@@ -25,7 +25,7 @@ use tidegate_model::port::PortError;
 use tidegate_model::{AccountId, SeatId, TenantId};
 
 /// What a line counts.
-const COUNTS: [&str; 21] = [
+const COUNTS: [&str; 22] = [
     "answered",
     "dialled",
     "web",
@@ -47,6 +47,7 @@ const COUNTS: [&str; 21] = [
     "lookups_failed",
     "crashed",
     "lost",
+    "recordings_lost",
 ];
 /// The parameter of a registered contact that names a confined line's tenant.
 pub(crate) const TENANT_PARAMETER: &str = "tidegate-tenant";

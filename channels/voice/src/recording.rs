@@ -11,6 +11,7 @@ use crate::settings::Language;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::channel::Host;
+use tidegate_channels::provider::health::Operation;
 use tidegate_channels::provider::media::whole;
 use tidegate_media::{Clip, RATE, Room, wav};
 use tidegate_model::call::{CallEvent, CallView};
@@ -25,7 +26,8 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 const PART_SECONDS: usize = 300;
 /// A crash may lose ten seconds. This leaves half of them for the write.
-const DRAFT_EVERY: Duration = Duration::from_secs(5);
+const DRAFT_SECONDS: u16 = 5;
+const DRAFT_EVERY: Duration = Duration::from_secs(DRAFT_SECONDS as u64);
 /// A shorter voicemail is the sound of hanging up.
 const VOICEMAIL_BYTES_LEAST: usize = RATE;
 /// Of one recording in one response.
@@ -34,6 +36,10 @@ const ATTEMPTS: usize = 20;
 const PAUSE: Duration = Duration::from_millis(500);
 /// The pauses before the attempts to transcribe a voicemail.
 const TRANSCRIBE_AFTER_S: [u64; 3] = [0, 5, 30];
+/// The text of the item that marks a lost recording.
+const LOST: &str = "lost";
+/// The operation in a line's health that stands for storing audio. A line uses the others for registration and speech.
+const STORING: Operation = Operation::Claim;
 
 /// What is recorded. Drafts store the number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,6 +67,8 @@ pub(crate) struct Part {
     offset: u64,
     drafted_bytes: usize,
     drafts: Vec<FileHash>,
+    /// Whether a part could not be stored.
+    has_gap: bool,
 }
 
 struct Draft {
@@ -96,7 +104,8 @@ impl Recorder {
     /// `after` is an item of the call.
     pub(crate) fn start(line: &Arc<Line>, log: &Log, room: Room, track: Track, after: u32) -> Self {
         let (line, log) = (Arc::clone(line), log.clone());
-        let mut part = Part { track, line, log, audio: Vec::new(), after, offset: 0, drafted_bytes: 0, drafts: Vec::new() };
+        let mut part =
+            Part { track, line, log, audio: Vec::new(), after, offset: 0, drafted_bytes: 0, drafts: Vec::new(), has_gap: false };
         let ((saves, mut requests), (done, rest)) = (mpsc::channel(1), oneshot::channel());
         let run = async move {
             let mut due = Instant::now() + DRAFT_EVERY;
@@ -144,7 +153,7 @@ impl Part {
         let seconds = voicemail.map_or(PART_SECONDS, |voicemail| voicemail.length_s.into());
         let most = file_bytes(&self.log.host).min(self.track.bytes(seconds));
         if self.track != Track::Voicemail && self.audio.len() + audio.len() > most {
-            self.store().await;
+            self.store_part().await;
         }
         self.audio.extend(audio);
         self.audio.truncate(most);
@@ -163,15 +172,33 @@ impl Part {
                 self.drafts.push(hash);
                 self.drafted_bytes = self.audio.len();
             }
-            Err(error) => self.line.health.note(format!("a recording could not be stored: {error:?}")),
+            Err(error) => self.line.health.note(not_stored(&error)),
         }
     }
 
-    /// Logs the audio so far, and gives the number of its item.
+    /// Logs the last part, and gives the number of its item. Marks the call if any part was lost.
     pub(crate) async fn store(&mut self) -> Option<u32> {
+        let n = self.store_part().await;
+        if std::mem::take(&mut self.has_gap) {
+            self.line.count("recordings_lost");
+            mark_lost(&self.log).await;
+        }
+        n
+    }
+
+    async fn store_part(&mut self) -> Option<u32> {
         let mut n = None;
         if !self.is_empty() {
-            n = store(&self.log, self.track, &self.audio).await.map_err(|error| self.line.health.note(error)).ok();
+            match store(&self.log, self.track, &self.audio).await {
+                Ok(stored) => {
+                    self.line.health.worked(STORING);
+                    n = Some(stored);
+                }
+                Err(error) => {
+                    self.line.health.broken(STORING, error);
+                    self.has_gap = true;
+                }
+            }
         }
         self.after = n.unwrap_or(self.after);
         self.clear();
@@ -196,6 +223,23 @@ impl Draft {
         let (offset, audio) = rest.split_first_chunk()?;
         let track = *Track::ALL.get(usize::from(*track))?;
         Some(Self { track, after: u32::from_le_bytes(*after), offset: u64::from_le_bytes(*offset), audio: audio.to_vec() })
+    }
+}
+
+fn not_stored(error: &BlobError) -> String {
+    match error {
+        BlobError::TenantFull { limit } => {
+            format!("a recording could not be stored: the tenant's file quota of {} MiB is full", limit >> 20)
+        }
+        BlobError::DiskFull => "a recording could not be stored: the disk is full".to_owned(),
+        _ => format!("a recording could not be stored: {error:?}"),
+    }
+}
+
+/// Notes in the transcript that audio is missing. Every release can read a pause with a cause.
+async fn mark_lost(log: &Log) {
+    if let Err(error) = log.event(CallEvent::RecordingPaused, SeatId::NONE, LOST).await {
+        tracing::warn!(tenant = %log.tenant, ?error, "a lost recording could not be marked");
     }
 }
 
@@ -261,7 +305,12 @@ pub(crate) async fn recover(log: &Log, view: &CallView, items: &[TranscriptItem]
         Err(BlobError::Busy { .. } | BlobError::Closed) => return Err(PortError::AskAgain { leader: None }),
         found => found.unwrap_or_default(),
     };
+    let is_event = |item: &TranscriptItem, wanted| matches!(item.item, Item::Call { event, .. } if event == wanted);
+    let is_marked = items.iter().any(|item| is_event(item, CallEvent::RecordingPaused) && *item.body == *LOST.as_bytes());
+    // Without room, the dead node could not save drafts.
+    let mut has_gap = items.iter().any(|item| is_event(item, CallEvent::RecordingStarted)) && !has_room(log, DRAFT_SECONDS).await;
     let mut has_message = false;
+    let mut is_recovered = true;
     for track in Track::ALL {
         let audio = unlogged(&drafts, track, items);
         if !track.is_worth_keeping(&audio) {
@@ -281,11 +330,18 @@ pub(crate) async fn recover(log: &Log, view: &CallView, items: &[TranscriptItem]
             }
             Err(error) => {
                 tracing::warn!(tenant = %log.tenant, error, "the end of a cut call's recording could not be recovered");
-                return Ok(false);
+                has_gap = true;
+                is_recovered = false;
+                break;
             }
         }
     }
-    discard(log, hashes);
+    if has_gap && !is_marked {
+        mark_lost(log).await;
+    }
+    if is_recovered {
+        discard(log, hashes);
+    }
     Ok(has_message)
 }
 
@@ -314,7 +370,7 @@ async fn store(log: &Log, track: Track, audio: &[u8]) -> Result<u32, String> {
         sleep(PAUSE).await;
         written = attempt().await;
     }
-    let file = written.map_err(|error| format!("a recording could not be stored: {error:?}"))?;
+    let file = written.map_err(|error| not_stored(&error))?;
     let logged = log.inbound(InboundAct::Recording { file: file.as_ref(), is_voicemail }).await;
     logged.as_ref().ok().copied().and_then(number).ok_or_else(|| format!("a recording could not be logged: {logged:?}"))
 }

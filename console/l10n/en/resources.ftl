@@ -739,6 +739,12 @@ phone-username = Or a login with which it registers
 phone-confirm = The agent presses 1 to accept
 phone-confirm-hint = This keeps a mobile's mailbox from taking a call.
 line-status = Status
+recording-room = { $days ->
+    [0] The room for recordings is used up, or will be within a day.
+    [one] The room for recordings lasts about one more day.
+   *[other] The room for recordings lasts about { $days } more days.
+  } Raise the file quota, add disk space, or keep recordings for less time.
+recordings-lost = Recordings lost
 line-status-hint = As this node sees it. Refusals are counted since it started.
 peers-trunk = Trunks
 peers-phone = Phones

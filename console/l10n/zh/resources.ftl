@@ -736,6 +736,11 @@ phone-username = 或话机注册所用的账号
 phone-confirm = 坐席按 1 接听
 phone-confirm-hint = 避免来电被手机的语音信箱接走。
 line-status = 运行状态
+recording-room = { $days ->
+    [0] 录音存储空间已用完，或将在一天内用完。
+   *[other] 录音存储空间约可再用 { $days } 天。
+  }请提高文件配额、扩充磁盘，或缩短录音保留期。
+recordings-lost = 丢失的录音
 line-status-hint = 以当前节点为准。拒绝次数自节点启动起累计。
 peers-trunk = 中继
 peers-phone = 话机

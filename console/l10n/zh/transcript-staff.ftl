@@ -109,6 +109,7 @@ call-item-held = 已保持
 call-item-resumed = 已恢复通话
 call-item-recording_started = 录音
 call-item-recording_paused = 录音已暂停
+call-recording_paused-lost = 录音未能保存，或仅保存了一部分
 call-ended-customer = 客户已挂断
 call-ended-silence = 与客户的连接已中断
 call-ended-busy = 呼叫未接通：占线

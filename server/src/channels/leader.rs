@@ -14,6 +14,7 @@ use super::group::{Failures, Group, Key, register};
 use super::web::Web;
 use super::{Accounts, Configured, Kind, Registry, Sockets};
 use crate::data_dir;
+use crate::file_room::FileRoom;
 use anyhow::Context;
 use axum::Router;
 use axum::body::{Body, to_bytes};
@@ -71,6 +72,7 @@ struct Shared {
     local: Group,
     kinds: Vec<Arc<dyn Kind>>,
     host: Host,
+    file_room: Arc<FileRoom>,
     wanted: RwLock<Wanted>,
     /// Held while channels start or change; false after the drain has begun.
     is_open: tokio::sync::Mutex<bool>,
@@ -147,7 +149,7 @@ impl Channels {
         sockets: &Arc<Sockets>,
         accounts: Accounts,
         cells: &Cells,
-        host: Host,
+        (host, file_room): (Host, Arc<FileRoom>),
         leader: Arc<Leader>,
         monitor: &JobMonitor,
     ) -> anyhow::Result<(Router, Self)> {
@@ -167,7 +169,7 @@ impl Channels {
         for kind in here.iter().chain(&led) {
             local.add(Arc::clone(kind), true, &accounts).await?;
         }
-        let shared = Arc::new(Shared { local, kinds, host, wanted: RwLock::default(), is_open: true.into(), leader });
+        let shared = Arc::new(Shared { local, kinds, host, file_room, wanted: RwLock::default(), is_open: true.into(), leader });
         let mut tenants = BTreeMap::<_, Accounts>::new();
         accounts.0.into_iter().for_each(|one| tenants.entry(one.account.tenant).or_default().0.push(one));
         tenants.iter().for_each(|(tenant, accounts)| shared.want(*tenant, accounts));
@@ -380,6 +382,13 @@ impl Cell {
             (status.is_failing, status.last_error) = (found.health.is_failing, found.health.last_error);
             (status.inbound, status.replies, status.fetch_age_s) = (found.inbound, found.replies, found.fetch_age_s);
             status.peers = found.peers;
+            if one.config.downcast_ref().is_some_and(tidegate_voice::internal::stores_audio)
+                && let Some((warning, at_s)) = self.shared.file_room.warning(account.tenant)
+            {
+                // Neither may hide the other.
+                let both = status.last_error.take().map(|(error, at_s)| (format!("{error}. Also, {warning}"), at_s));
+                status.last_error = both.or(Some((warning, at_s)));
+            }
             Some(status)
         };
         let mut all: Vec<_> = self.shared.accounts(&self.node.residents()).0.into_iter().filter_map(status).collect();

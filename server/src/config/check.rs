@@ -83,6 +83,8 @@ pub struct Checked {
     pub on_conflict: OnConflict,
     /// Limits of attachments.
     pub files: BlobLimits,
+    /// Whether `files.tenant_mib` is set.
+    pub(crate) has_file_quota: bool,
     /// The bucket that they move to.
     pub(crate) storage: Option<super::Storage>,
     /// Administration tokens with whose they are and what they permit.
@@ -254,6 +256,7 @@ fn check(base: &Path, file: File, tables: &[Vec<Table>], faults: &mut Faults<'_>
         people,
         on_conflict: file.on_conflict,
         files,
+        has_file_quota: file.files.tenant_mib.is_some(),
         tokens,
         oidc,
         traces,
@@ -386,7 +389,7 @@ fn file_limits(files: &Files, faults: &mut Faults<'_>) -> BlobLimits {
     };
     let largest = range("largest_mib", files.largest_mib, 1, 1_024, "MiB");
     // One file of the largest size is charged a little more than its bytes.
-    let tenant = range("tenant_mib", files.tenant_mib, largest + 1, 1 << 30, "MiB");
+    let tenant = range("tenant_mib", files.tenant_mib.unwrap_or(Files::TENANT_MIB), largest + 1, 1 << 30, "MiB");
     let hour = range("conversation_mib_per_hour", files.conversation_mib_per_hour, largest + 1, 1 << 30, "MiB");
     let grace = range("grace_hours", files.grace_hours, 1, 8_760, "hours");
     BlobLimits {

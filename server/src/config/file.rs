@@ -293,9 +293,10 @@ pub struct Files {
     /// Largest file, in MiB: 1 to 1024.
     #[schemars(range(min = 1, max = 1024))]
     pub largest_mib: u64,
-    /// Storage quota of each tenant, in MiB.
-    #[schemars(range(min = 2, max = 1_073_741_824))]
-    pub tenant_mib: u64,
+    /// Storage quota of each tenant, in MiB. If it is not set, the tenants of this file share half of the disk where that is more.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "u64", range(min = 2, max = 1_073_741_824), extend("default" = Files::TENANT_MIB))]
+    pub tenant_mib: Option<u64>,
     /// Upload quota of each conversation, in MiB per hour.
     #[schemars(range(min = 2, max = 1_073_741_824))]
     pub conversation_mib_per_hour: u64,
@@ -304,9 +305,14 @@ pub struct Files {
     pub grace_hours: u64,
 }
 
+impl Files {
+    /// Without `tenant_mib`, no tenant has less.
+    pub(crate) const TENANT_MIB: u64 = 10_240;
+}
+
 impl Default for Files {
     fn default() -> Self {
-        Self { largest_mib: 10, tenant_mib: 10_240, conversation_mib_per_hour: 100, grace_hours: 24 }
+        Self { largest_mib: 10, tenant_mib: None, conversation_mib_per_hour: 100, grace_hours: 24 }
     }
 }
 

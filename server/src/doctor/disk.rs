@@ -3,13 +3,17 @@
 use super::finding::{Finding, Topic};
 use super::installation::Installation;
 use crate::data_dir::{self, inventory};
+use crate::file_room::Outlook;
 use anyhow::Context;
 use rustix::fs::{Access, access};
 use rustix::io::Errno;
+use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::{Duration, Instant};
+use tidegate_voice::Voice;
+use tidegate_voice::internal::stores_audio;
 
 /// Levels that are searched for files of another user. Attachments are too many.
 const DEPTH: usize = 4;
@@ -36,6 +40,22 @@ pub(super) fn check(node: &Installation) -> Vec<Finding> {
         .into_iter()
         .chain(inodes(node, nearest))
         .collect()
+}
+
+/// The room of each tenant that records calls or takes voicemail.
+pub(super) fn recordings(node: &Installation) -> Vec<Finding> {
+    let lines = node.accounts.of::<Voice>();
+    let tenants: BTreeSet<_> = lines.iter().filter(|(_, line)| stores_audio(line)).map(|(account, _)| account.tenant).collect();
+    if tenants.is_empty() {
+        return Vec::new();
+    }
+    let measurement = node.file_room.measure();
+    let findings = tenants.into_iter().map(|tenant| {
+        let topic = Topic::new("disk", format!("recordings/{}", tenant.0));
+        let outlook = node.file_room.outlook(tenant, &measurement);
+        if outlook.is_short() { topic.warning(outlook, Outlook::REMEDY) } else { topic.ok(outlook) }
+    });
+    findings.collect()
 }
 
 fn permissions(dir: &Path, nearest: &Path) -> Finding {

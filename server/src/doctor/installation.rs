@@ -4,6 +4,7 @@ use super::finding::{Finding, Topic};
 use crate::channels::{Accounts, Registry};
 use crate::config::{Checked, Membership};
 use crate::data_dir::secret;
+use crate::file_room::{DiskShare, FileRoom};
 use crate::resources::{Catalogue, Declared};
 use crate::shards::Directory;
 use crate::system::wall_ms;
@@ -26,6 +27,7 @@ pub(super) struct Installation {
     pub(super) accounts: Accounts,
     pub(super) ai: Vec<AiConfig>,
     pub(super) tools: Vec<(TenantId, String)>,
+    pub(super) file_room: FileRoom,
     /// How many tenants are in the file or have a resource.
     pub(super) tenants: u64,
     /// Whether a process holds the log.
@@ -35,8 +37,17 @@ pub(super) struct Installation {
 impl Installation {
     /// Also returns what is wrong with the stored resources. Blocking.
     pub(super) fn read(checked: Checked) -> (Self, Vec<Finding>) {
-        let mut node =
-            Self { checked, accounts: Accounts::default(), ai: Vec::new(), tools: Vec::new(), tenants: 0, is_running: false };
+        let dir = &checked.data_dir;
+        let file_room = FileRoom::new(dir, checked.files.tenant_bytes, DiskShare::of(&checked, dir), checked.storage.is_some());
+        let mut node = Self {
+            checked,
+            accounts: Accounts::default(),
+            ai: Vec::new(),
+            tools: Vec::new(),
+            file_room,
+            tenants: 0,
+            is_running: false,
+        };
         let mut findings = Vec::new();
         if node.is_edge() {
             return (node, findings);
@@ -54,6 +65,7 @@ impl Installation {
             (node.accounts, node.ai) = (catalogue.accounts(), catalogue.ai().collect());
             for tenant in catalogue.tenants() {
                 node.tenants += 1;
+                node.file_room.set_quota(tenant, catalogue.files_mib(tenant));
                 node.tools.extend(catalogue.tool_names(tenant).into_iter().map(|name| (tenant, name)));
                 for (key, fault) in catalogue.faults(tenant) {
                     let topic = Topic::new("resources", format!("{}/{key}", tenant.0));

@@ -94,6 +94,7 @@ impl Checks {
         self.blocking("limits", |_, node| limits::check(node));
         if !node.is_edge() {
             self.blocking("disk", |_, node| disk::check(node));
+            self.blocking("disk", |_, node| disk::recordings(node));
             self.blocking("data", data::check);
         }
         self.blocking("clock", |_, _| vec![clock::synchronised()]);

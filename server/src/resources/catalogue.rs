@@ -371,6 +371,11 @@ impl Catalogue {
         self.entries(tenant).iter().filter_map(|entry| Some((entry.key(), entry.error.clone()?))).collect()
     }
 
+    /// A tenant's own quota for files.
+    pub(crate) fn files_mib(&self, tenant: TenantId) -> Option<u32> {
+        in_force(&self.entries(tenant)).quotas?.files_mib
+    }
+
     /// The names of a tenant's tools.
     pub(crate) fn tool_names(&self, tenant: TenantId) -> Vec<String> {
         self.entries(tenant)

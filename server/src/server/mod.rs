@@ -24,6 +24,7 @@ use crate::config::file::{DeskSettings, WebSettings};
 use crate::config::{HttpSettings, Membership};
 use crate::data_dir::{self, inventory::Tracker, keys};
 use crate::features::{self, Extras};
+use crate::file_room::{DiskShare, FileRoom};
 use crate::forwarding::{self, Forwarder};
 use crate::history;
 use crate::limits::{Limits, classes_for_people};
@@ -123,6 +124,7 @@ struct FileTables {
     tables: Vec<crate::config::file::Tenant>,
     bounds: crate::config::Bounds,
     storage: Option<crate::config::Storage>,
+    disk_share: DiskShare,
     knowledge: BTreeMap<TenantId, Vec<Arc<tidegate_answers::internal::Document>>>,
     forms: BTreeMap<TenantId, Forms>,
 }
@@ -180,7 +182,7 @@ impl Server {
     async fn assemble_inner(
         parts: Parts,
         dir: &Path,
-        FileTables { tools, tables, bounds, storage, knowledge, forms }: FileTables,
+        FileTables { tools, tables, bounds, storage, disk_share, knowledge, forms }: FileTables,
     ) -> anyhow::Result<Self> {
         let Parts { listen, cells, cluster, ai, reviews, secret, file, .. } = parts;
         let monitor = JobMonitor::new(wall_ms);
@@ -232,7 +234,9 @@ impl Server {
         cells.admit_with(&control);
         let controlled = is_controlled.then(|| Arc::clone(&control));
         let authority = Arc::new(TokenAuthority::new(KeyRing::new(vec![key])?, system_clock()).with_epoch(Arc::clone(&epoch)));
-        let (files, notes) = (start_files(&cells, parts.files, dir).await?, channels::open_notes(&cells, dir)?);
+        let file_room = Arc::new(FileRoom::new(dir, parts.files.tenant_bytes, disk_share, storage.is_some()));
+        let files = start_files(&cells, BlobLimits { tenant_bytes: file_room.largest_default(), ..parts.files }, dir).await?;
+        let notes = channels::open_notes(&cells, dir)?;
         crate::bucket::start(storage.as_ref(), &cells, &files, &documents, &jobs).await?;
         let blobs: Arc<dyn Blobs> = Arc::new(FilesByCell::new(cells.clone(), files.clone()));
         history.read_mail_from(&blobs);
@@ -290,8 +294,16 @@ impl Server {
         followers.push(Arc::new(chat_mail));
         let catalogue = catalogue.running(&registry);
         let leader = Leader::new(cells.first().cluster());
-        let (routes, channels) =
-            Channels::start(registry, &sockets, accounts, &cells, host.clone(), Arc::clone(&leader), &monitor).await?;
+        let (routes, channels) = Channels::start(
+            registry,
+            &sockets,
+            accounts,
+            &cells,
+            (host.clone(), Arc::clone(&file_room)),
+            Arc::clone(&leader),
+            &monitor,
+        )
+        .await?;
         let channels = Arc::new(channels);
         let sockets = Arc::new(sockets.handle().context("the web channel did not start")?);
         for cell in cells.all() {
@@ -391,6 +403,7 @@ impl Server {
             ai: Arc::downgrade(&ai),
             admission: controlled,
             files,
+            file_room,
             sockets: Arc::downgrade(&sockets),
             api: api.clone(),
             history: history.history.clone(),

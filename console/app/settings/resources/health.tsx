@@ -10,12 +10,13 @@ import { Card, type Column, Page, Table } from "../../ui/layout";
 import { reasonText } from "../form/faults";
 import { listChannels } from "./api";
 import { optional, t } from "./messages";
-import { Health } from "./status";
+import { Health, recordingDays, RecordingRoom } from "./status";
 
 const REFRESH_MS = 5_000;
 
 export function ChannelHealth(): VNode {
   const { data, error } = useLoad(listChannels, [], REFRESH_MS);
+  const short = data?.find((row) => recordingDays(row) !== undefined);
   const columns: Column<Schemas["ChannelRow"]>[] = [
     { label: t("name"), cell: (row) => <strong>{visibleName(row.name)}</strong> },
     { label: t("channel"), cell: (row) => optional(`kind-${row.kind}`) ?? optional(`variant-${row.kind}`) ?? visibleName(row.kind) },
@@ -25,6 +26,7 @@ export function ChannelHealth(): VNode {
   return (
     <Page title={t("page-channels")} lead={t("page-channels-hint")}>
       <Problem error={error} />
+      {short && <RecordingRoom channel={short} />}
       <Card><Table caption={t("page-channels")} columns={columns} rows={data} /></Card>
     </Page>
   );

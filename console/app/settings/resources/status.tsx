@@ -10,10 +10,23 @@ import { reasonText } from "../form/faults";
 import type { Resource } from "./draft";
 import { optional, t } from "./messages";
 
-export function Health({ resource, channel }: { resource?: Resource; channel?: Schemas["ChannelRow"] }): VNode {
+type Channel = Schemas["ChannelRow"];
+
+/** The days until a line's recordings have no room, once the server warns of it. */
+export function recordingDays(channel?: Channel): number | undefined {
+  const days = /the room for recordings lasts about (\d+) more day/.exec(channel?.last_error?.message ?? "")?.[1];
+  return days === undefined ? undefined : Number(days);
+}
+
+export function RecordingRoom({ channel }: { channel: Channel }): VNode | null {
+  const days = recordingDays(channel);
+  return days === undefined ? null : <Notice tone={days === 0 ? "bad" : "warn"}>{t("recording-room", { days })}</Notice>;
+}
+
+export function Health({ resource, channel }: { resource?: Resource; channel?: Channel }): VNode {
   if (resource?.error) return <Badge tone="bad">{t("health-stopped")}</Badge>;
   if (channel?.state === "failing") return <Badge tone="bad">{t("health-failing")}</Badge>;
-  if (resource?.warnings.length || channel?.peers?.some(({ kind, up }) => kind === "trunk" && !up)) return <Badge tone="warn">{t("health-warning")}</Badge>;
+  if (resource?.warnings.length || recordingDays(channel) !== undefined || channel?.peers?.some(({ kind, up }) => kind === "trunk" && !up)) return <Badge tone="warn">{t("health-warning")}</Badge>;
   if (channel?.state === "ok") return <Badge tone="good">{t("health-ok")}</Badge>;
   return <Badge>{t(resource ? "health-active" : "unmonitored")}</Badge>;
 }

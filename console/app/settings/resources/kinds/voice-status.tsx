@@ -8,8 +8,10 @@ import { Badge } from "../../../ui/feedback";
 import { Section } from "../../form";
 import { reasonText } from "../../form/faults";
 import { optional, t } from "../messages";
+import { RecordingRoom } from "../status";
 
-export function LineStatus({ channel: { peers = [], inbound = {}, state, last_error: last } }: { channel: Schemas["ChannelRow"] }): VNode {
+export function LineStatus({ channel }: { channel: Schemas["ChannelRow"] }): VNode {
+  const { peers = [], inbound = {}, state, last_error: last } = channel;
   const refused = Object.entries(inbound).filter(([what, count]) => what.startsWith("refused_") && count > 0);
   function list(kind: string): VNode | false {
     const own = peers.filter((peer) => peer.kind === kind).sort((a, b) => Number(a.up) - Number(b.up));
@@ -22,6 +24,8 @@ export function LineStatus({ channel: { peers = [], inbound = {}, state, last_er
   }
   return (
     <Section id="line-status" title={t("line-status")} lead={t("line-status-hint")}>
+      <RecordingRoom channel={channel} />
+      {inbound.recordings_lost > 0 && <div class="row"><Badge tone="bad">{t("recordings-lost")}: {inbound.recordings_lost}</Badge></div>}
       {list("trunk")}
       {list("phone")}
       <div class="row" id="refusals">
