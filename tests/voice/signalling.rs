@@ -1,5 +1,7 @@
 //! Who may call, over what, and what malformed requests get.
 
+mod dialogs;
+
 use super::phone::Phone;
 use super::{Centre, append, dial, line, phones, site};
 use crate::support::node::Serve;

@@ -69,6 +69,37 @@ fn a_call_goes_out_on_the_second_trunk_when_the_first_answers_503_or_is_dead() {
 }
 
 #[test]
+fn a_trunk_rests_for_as_long_as_its_503_asks() {
+    let mut first = Phone::new(0.0);
+    let mut second = Phone::new(0.0);
+    let (centre, mut agent) = open("", &(trunk("a", &first, "options_s = 0") + &trunk("b", &second, "options_s = 0")));
+    let is_resting = || centre.get("/v1/status")["accounts"][0]["peers"][0]["up"] == false;
+    for (number, pause_s) in [("+15550141", Some(1)), ("+15550142", Some(300)), ("+15550143", None)] {
+        dials(&centre, &mut agent, number);
+        if let Some(pause_s) = pause_s {
+            responds(&mut first, "INVITE", &format!("503 Service Unavailable\r\nRetry-After: {pause_s} (maintenance)"));
+        }
+        responds(&mut second, "INVITE", "486 Busy Here");
+        agent.is_hung_up_on();
+        until("the trunk's state", || (is_resting() == (pause_s != Some(1))).then_some(()));
+    }
+    assert!(!first.has("INVITE"));
+}
+
+#[test]
+fn the_lines_error_names_a_contact_that_no_trunk_lists() {
+    let mut carrier = Phone::new(0.0);
+    let mut gateway = Phone::at("127.0.0.2", 0.0);
+    let (centre, mut agent) = open("", &trunk("a", &carrier, ""));
+    dials(&centre, &mut agent, "+15550142");
+    let invite = carrier.expect("INVITE");
+    carrier.reply(&invite, &format!("200 OK\r\nContact: <{}>", gateway.uri()), &carrier.sdp("sendrecv"));
+    carrier.expect(&format!("ACK {}", gateway.uri()));
+    let shown = centre.get("/v1/status")["accounts"][0]["last_error"].to_string();
+    assert!(shown.contains("if 127.0.0.2 is your carrier's, add it") && !gateway.has("ACK"), "{shown}");
+}
+
+#[test]
 fn a_number_that_is_busy_unknown_or_has_rung_is_not_dialled_again() {
     let (mut first, mut second) = (Phone::new(0.0), Phone::new(0.0));
     let (centre, mut agent) = open("", &(trunk("a", &first, "options_s = 0") + &trunk("b", &second, "options_s = 0")));

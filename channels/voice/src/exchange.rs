@@ -11,6 +11,7 @@ use crate::sip::Challenger;
 use crate::trace::Traces;
 use crate::{Task, admission, prompts, routes, settings, sweep, text};
 use parking_lot::{Mutex, RwLock};
+use phonenumber::metadata::DATABASE;
 use ractor::{Actor, ActorProcessingErr, ActorRef, SupervisionEvent};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -122,6 +123,20 @@ fn load(calls: &BTreeMap<Key, Held>, line: &Line) -> impl Iterator<Item = (usize
     all.into_iter().flatten().map(|(used, most)| (used, usize::from(most)))
 }
 
+/// The plans take a third of a second to load, and a country's patterns are compiled when first used. No call should wait for that.
+async fn load_numbering_plans(config: &Config) {
+    let country = config.settings.country();
+    if country.is_some() || config.trunks.iter().any(|trunk| !trunk.settings.rewrite.called_out.0.is_empty()) {
+        let settings = config.settings.clone();
+        let load = move || {
+            let plan = DATABASE.by_id(country.as_ref().map_or("", AsRef::as_ref))?;
+            let example = plan.descriptors().mobile()?.example()?;
+            settings.standard_forms(&settings.international(example))
+        };
+        let _only_warmed = tokio::task::spawn_blocking(load).await;
+    }
+}
+
 impl Exchange {
     pub async fn start(accounts: Vec<(Account, Config)>, host: Host) -> Result<Arc<Self>, String> {
         let node = host.node.clone().ok_or("this server holds no calls")?;
@@ -172,6 +187,7 @@ impl Exchange {
         if old.as_ref().is_some_and(|old| old.account == account && old.config == config) {
             return Ok(());
         }
+        load_numbering_plans(&config).await;
         let listener = self.listener(&account, &config).await?;
         self.opened.call_once(|| self.open());
         if self.is_stopped.load(Ordering::SeqCst) {

@@ -7,12 +7,12 @@ use crate::listener::Listener;
 use crate::lookup::BackEnd;
 use crate::refusals::{self, Reason};
 use crate::registration::Registration;
-use crate::sip::{self, Invite, Message, Peers};
+use crate::sip::{self, Invite, Message, Observer, Peers, SavedDialog};
 use crate::speech::Speech;
 use crate::trunk::{Monitor, Pace, Pings};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, UNIX_EPOCH};
@@ -69,6 +69,8 @@ pub(crate) struct Line {
     pub paces: BTreeMap<usize, Arc<Pace>>,
     /// Names the login of each phone that registers, on every node. It changes with the password, which ends the registration.
     pub phone_keys: BTreeMap<SeatId, String>,
+    /// The answered dialogs of its calls on this node, by Call-ID and our tag.
+    dialogs: Arc<Mutex<BTreeMap<(String, String), SavedDialog>>>,
     refusals: Arc<Refusals>,
     counts: Arc<Mutex<BTreeMap<&'static str, u64>>>,
     is_supported: AtomicBool,
@@ -170,6 +172,7 @@ impl Line {
                 || Arc::new(Refusals { log: refusals::Log::new(), last: Mutex::default() }),
                 |old| Arc::clone(&old.refusals),
             ),
+            dialogs: old.map(|old| Arc::clone(&old.dialogs)).unwrap_or_default(),
             is_supported: AtomicBool::new(false),
             account,
             config,
@@ -246,10 +249,17 @@ impl Line {
     }
 
     /// Where its dialogs may send.
-    pub(crate) fn peers(&self) -> Peers {
+    pub(crate) fn peers(self: &Arc<Self>) -> Peers {
         let networks = self.config.trunks.iter().flat_map(|trunk| &trunk.networks).copied().collect();
         let servers = self.config.trunks.iter().filter_map(|trunk| trunk.server.clone()).collect();
-        Peers { egress: self.config.egress.clone(), networks, servers }
+        Peers { egress: self.config.egress.clone(), networks, servers, observer: Some(Arc::downgrade(self) as _) }
+    }
+
+    /// The answered dialogs with a Call-ID.
+    pub(crate) fn saved_dialogs(&self, call_id: &str) -> Vec<SavedDialog> {
+        let dialogs = self.dialogs.lock();
+        let own = dialogs.range((call_id.to_owned(), String::new())..).take_while(|((id, _), _)| id == call_id);
+        own.map(|(_, dialog)| dialog.clone()).collect()
     }
 
     pub(crate) fn count(&self, what: &'static str) {
@@ -300,5 +310,27 @@ impl Line {
             self.is_supported.store(version.is_ok_and(|version| version >= CALLS_SINCE), Ordering::Relaxed);
         }
         self.is_supported.load(Ordering::Relaxed)
+    }
+}
+
+impl Observer for Line {
+    fn unavailable(&self, server: SocketAddr, pause: Duration) {
+        for (at, monitor) in &self.monitors {
+            monitor.rest(server, self.registrations.get(at).and_then(|own| own.path()).map(|(flow, _)| flow.peer), pause);
+        }
+    }
+
+    fn unlisted(&self, peer: IpAddr, named: IpAddr) {
+        self.health.note(format!(
+            "{peer} wants a call's requests sent to {named}, which no trunk lists, so they go to {peer}; \
+             if {named} is your carrier's, add it to the trunk's addresses"
+        ));
+    }
+
+    fn saved(&self, call_id: &str, tag: &str, dialog: Option<SavedDialog>) {
+        let key = (call_id.to_owned(), tag.to_owned());
+        let mut dialogs = self.dialogs.lock();
+        dialogs.remove(&key);
+        dialogs.extend(dialog.map(|dialog| (key, dialog)));
     }
 }

@@ -1,4 +1,4 @@
-//! The records of calls whose node died.
+//! The records of calls whose node died, and the BYEs that their peers are owed.
 //!
 //! The transcript says which legs were open. A [`Saver`] keeps their details in a draft, which is replicated, encrypted and erased
 //! like a recording's.
@@ -6,7 +6,9 @@
 use crate::line::Line;
 use crate::log::Log;
 use crate::recording;
+use crate::sip::SavedDialog;
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::Timestamp;
 use tidegate_model::annotation::Annotation;
@@ -27,12 +29,21 @@ pub(crate) struct OpenLeg {
     pub is_held: bool,
 }
 
+/// An answered SIP dialog, with the name of its trunk.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct OpenDialog {
+    pub dialog: SavedDialog,
+    pub trunk: Option<String>,
+}
+
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Draft {
     /// The item that started its call.
     start: u32,
     at_ms: u64,
     legs: Vec<OpenLeg>,
+    #[serde(default)]
+    dialogs: Vec<OpenDialog>,
 }
 
 /// Saves in the background, so that the call never waits for a disk. Dropping it leaves the draft for the sweep.
@@ -58,11 +69,12 @@ impl Saver {
     }
 
     /// Saves the legs, unless only time has passed.
-    pub(crate) async fn update(&self, log: &Log, legs: Vec<OpenLeg>) {
+    pub(crate) async fn update(&self, log: &Log, legs: Vec<OpenLeg>, dialogs: Vec<OpenDialog>) {
         let state = |leg: &OpenLeg| (leg.record.call_id.clone(), leg.record.sip_status, leg.is_talking, leg.is_held);
         let has_changed = self.0.borrow().legs.iter().map(state).ne(legs.iter().map(state));
+        let has_changed = has_changed || self.0.borrow().dialogs != dialogs;
         if has_changed && let Ok(clock) = log.host.seats.clock(log.tenant).await {
-            self.0.send_replace(Draft { start: log.start, at_ms: clock.0.0, legs });
+            self.0.send_replace(Draft { start: log.start, at_ms: clock.0.0, legs, dialogs });
         }
     }
 
@@ -83,6 +95,15 @@ impl Draft {
         let drafts = files.iter().filter_map(|file| serde_json::from_slice::<Self>(file).ok());
         let own = drafts.filter(|draft| items.first().is_some_and(|start| start.n == draft.start));
         own.max_by_key(|draft| draft.at_ms).unwrap_or_default()
+    }
+
+    /// Sends BYE to the carrier and the phones, which would otherwise keep the call until their own timeouts.
+    pub(crate) fn hang_up(&self, line: &Arc<Line>) {
+        let stack = &line.listener.stack;
+        for OpenDialog { dialog, trunk } in &self.dialogs {
+            let trunk = line.config.trunks.iter().find(|own| Some(&own.name) == trunk.as_ref());
+            stack.spawn(Arc::clone(stack).hang_up(dialog.clone(), line.peers(), trunk.and_then(|trunk| trunk.login.clone())));
+        }
     }
 
     /// The saved record of the leg that began at this time, with its times continued until `end`.

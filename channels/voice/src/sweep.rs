@@ -239,6 +239,8 @@ async fn settle(exchange: Arc<Exchange>, tenant: TenantId, seen: CallView) -> Re
             if !is_outgoing(&items) || items.len() > 1 || log.view(0).await?.owner().is_some() {
                 lost::record(&log, line.as_deref(), &items, &draft, is_own, is_campaign_call(&view, &items)).await?;
             }
+            // A call that crashed on a running node has hung up already, and its peers answer 481.
+            line.iter().for_each(|line| draft.hang_up(line));
             line.iter().for_each(|line| line.count(if is_own { "crashed" } else { "lost" }));
             log.event(CallEvent::Ended, SeatId::NONE, Cause::Failed.slug()).await.map(drop)
         }

@@ -1,5 +1,7 @@
 //! One party of a room: its connection, the stream that we send it, and the audio that it has sent.
 
+mod packer;
+
 use crate::codec::{Codec, Transcoder};
 use crate::jitter::{GAP_MAX, Playout, Reorder};
 use crate::keys::Keypad;
@@ -12,6 +14,7 @@ use crate::stream::Stream;
 use crate::vad::Detector;
 use crate::webrtc::Connection;
 use crate::{FRAME, RATE};
+use packer::{Packer, Piece};
 use std::time::Instant;
 
 pub enum Connected {
@@ -51,6 +54,7 @@ pub struct Leg {
     pub playout: Playout,
     pub keypad: Keypad,
     transcoder: Transcoder,
+    packer: Packer,
     /// Samples for it that do not fill a frame yet.
     unsent: Vec<i16>,
     encoded: Vec<u8>,
@@ -78,6 +82,7 @@ impl Leg {
             playout: Playout::default(),
             keypad: Keypad::default(),
             transcoder: Transcoder::default(),
+            packer: Packer::default(),
             unsent: Vec::new(),
             encoded: Vec::new(),
             source: None,
@@ -179,7 +184,8 @@ impl Leg {
         if payload.is_none() {
             self.transcoder.encode(self.codec(), audio.samples, &mut self.encoded);
         }
-        self.link.send(packets, timestamp, audio.marker || step.is_none(), payload.unwrap_or(&self.encoded), now);
+        let marker = audio.marker || step.is_none();
+        self.link.send(&mut self.packer, Piece { packets, timestamp, marker, payload: payload.unwrap_or(&self.encoded) }, now);
     }
 
     /// Sends a mixed frame, or the key that takes its place.
@@ -192,7 +198,8 @@ impl Leg {
             return;
         }
         self.transcoder.encode(self.codec(), &frame, &mut self.encoded);
-        self.link.send(1, self.timestamp, !is_steady, &self.encoded, now);
+        let piece = Piece { packets: 1, timestamp: self.timestamp, marker: !is_steady, payload: &self.encoded };
+        self.link.send(&mut self.packer, piece, now);
     }
 
     fn advance(&mut self, timestamp: u32, samples: usize, now: Instant) {
@@ -201,10 +208,14 @@ impl Leg {
 }
 
 impl Connected {
-    fn send(&mut self, packets: u16, timestamp: u32, marker: bool, payload: &[u8], now: Instant) {
+    fn send(&mut self, packer: &mut Packer, piece: Piece<'_>, now: Instant) {
+        let Piece { packets, timestamp, marker, payload } = piece;
         match self {
             _ if payload.is_empty() => {}
-            Self::Rtp(stream) => stream.send_audio(packets, timestamp, marker, payload),
+            Self::Rtp(stream) => {
+                let wanted = stream.agreement.as_ref().and_then(|agreement| Some((agreement.codec(), agreement.packet_ms?)));
+                packer.pack(wanted, piece, |out| stream.send_audio(out.packets, out.timestamp, out.marker, out.payload));
+            }
             // A longer packet would not fit the path.
             Self::Browser(connection) if payload.len() <= 6 * FRAME => connection.send(packets, timestamp, marker, payload, now),
             _ => {}

@@ -4,6 +4,7 @@ pub use crate::codec::Codec;
 use crate::g711::Law;
 use crate::srtp::{Crypto, Key};
 use std::net::{IpAddr, SocketAddr};
+use std::ops::RangeInclusive;
 
 /// Every format, with its payload type in our offers and its name.
 const FORMATS: [(u8, Format, &str); 6] = [
@@ -18,6 +19,9 @@ const FORMATS: [(u8, Format, &str); 6] = [
 const DYNAMIC: u8 = 96;
 const G711: [Codec; 2] = [Codec::Pcmu, Codec::Pcma];
 const STREAMS_MAX: usize = 16;
+/// The lengths of packets that a peer may ask for, in steps of ten. The longest still fits any path.
+const PACKET_MS: RangeInclusive<u8> = 10..=120;
+const USUAL_PACKET_MS: u8 = 20;
 
 /// Whether audio is encrypted with keys from the SDP (RFC 4568).
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
@@ -77,6 +81,8 @@ pub struct Agreement {
     /// The payload types that we send.
     pub(crate) codec: (Codec, u8),
     pub(crate) events: Option<u8>,
+    /// The length of the packets that the peer asks for. Opus keeps its own.
+    pub(crate) packet_ms: Option<u8>,
     /// Those that we take. The first entry for a number counts.
     formats: [Option<(u8, Format)>; 2 * FORMATS.len()],
     /// Whether the peer's keys may be tones.
@@ -170,7 +176,7 @@ impl Agreement {
         let (codec, mut formats) = ((if law == Law::Mu { Codec::Pcmu } else { Codec::Pcma }, number), [None; _]);
         formats[0] = Some((number, Format::Audio(codec.0)));
         formats[1] = events.map(|number| (number, Format::Events { ticks: 1 }));
-        Self { address, rtcp_port, codec, events, formats, has_tones: false, sends, receives, secrets: None }
+        Self { address, rtcp_port, codec, events, packet_ms: None, formats, has_tones: false, sends, receives, secrets: None }
     }
 
     fn remote(self) -> Option<Remote> {
@@ -188,6 +194,7 @@ struct Section<'a> {
     host: Option<IpAddr>,
     direction: &'a str,
     rtcp_port: Option<u16>,
+    packet_ms: Option<u8>,
     names: Vec<(u8, &'a str)>,
     /// The first that we can use.
     crypto: Option<Crypto>,
@@ -204,6 +211,7 @@ fn sections(text: &str) -> Vec<Section<'_>> {
             ("c=IN", rest) => section.host = rest.split([' ', '/']).nth(1).and_then(|host| host.parse().ok()),
             (direction @ ("a=sendrecv" | "a=sendonly" | "a=recvonly" | "a=inactive"), _) => section.direction = &direction[2..],
             ("a=rtcp", rest) => section.rtcp_port = rest.split(' ').next().and_then(|port| port.parse().ok()),
+            ("a=ptime", rest) => section.packet_ms = rest.parse().ok().filter(|ms| PACKET_MS.contains(ms) && ms % 10 == 0),
             ("a=rtpmap", rest) if !section.words.is_empty() && section.names.len() < 128 => {
                 section.names.extend(rest.split_once(' ').and_then(|(number, name)| Some((number.parse().ok()?, name.trim()))));
             }
@@ -215,6 +223,16 @@ fn sections(text: &str) -> Vec<Section<'_>> {
 }
 
 impl Section<'_> {
+    /// Of its `m=` line, if it can be repeated.
+    fn word(&self, at: usize) -> &str {
+        self.words.get(at).copied().filter(|word| word.bytes().all(|byte| byte.is_ascii_graphic())).unwrap_or("0")
+    }
+
+    /// The answer that declines it.
+    fn declined(&self) -> String {
+        format!("m={} 0 {} {}\r\n", self.word(0), self.word(2), self.word(3))
+    }
+
     fn format(&self, number: u8) -> Option<Format> {
         let name = self.names.iter().find(|(own, _)| *own == number).map(|(_, name)| name.trim_end_matches("/1"));
         let is_it = |own: u8, known: &str| match name {
@@ -259,6 +277,7 @@ impl Section<'_> {
             rtcp_port: self.rtcp_port.unwrap_or(port.wrapping_add(1)),
             codec,
             events,
+            packet_ms: self.packet_ms.filter(|_| codec.0 != Codec::Opus),
             formats: std::array::from_fn(|_| formats.next()),
             has_tones: events.is_none() && options.keys != Keys::Events,
             sends: !matches!(self.direction, "recvonly" | "inactive"),
@@ -276,10 +295,13 @@ pub struct Session {
     options: Options,
     id: u32,
     version: u32,
-    /// The `m=` sections that were sent last, and the same as an offer.
+    /// The `m=` sections that were sent last.
     sent: String,
-    offered: String,
-    /// What they name.
+    /// Those that we have declined, before and after our audio.
+    declined: [String; 2],
+    /// What our audio's section names.
+    profile: String,
+    packet_ms: u8,
     formats: Vec<(u8, Format)>,
     crypto: Option<Crypto>,
     agreed: Option<Agreement>,
@@ -302,13 +324,42 @@ impl Session {
     pub fn with(address: SocketAddr, options: Options) -> Self {
         let (formats, crypto) = (options.offered(), (options.srtp != Srtp::Off).then(|| Crypto { tag: 1, key: Key::random(None) }));
         let profile = if options.srtp == Srtp::Required { "RTP/SAVP" } else { "RTP/AVP" };
-        let offered = audio(address.port(), profile, &formats, crypto, "sendrecv");
-        Self { address, options, id: crate::random(), version: 0, sent: String::new(), offered, formats, crypto, agreed: None }
+        Self {
+            address,
+            options,
+            id: crate::random(),
+            version: 0,
+            sent: String::new(),
+            declined: Default::default(),
+            profile: profile.to_owned(),
+            packet_ms: USUAL_PACKET_MS,
+            formats,
+            crypto,
+            agreed: None,
+        }
     }
 
     /// An offer: of all our codecs, or of what we have answered last.
     pub fn offer(&mut self) -> String {
-        self.describe(self.offered.clone())
+        self.describe(self.streams("sendrecv"))
+    }
+
+    /// An offer of all our codecs, for an INVITE without one (RFC 3261, section 14.2). The codec in use stays first.
+    pub fn full_offer(&mut self) -> String {
+        let agreed: Vec<_> = self.agreed.iter().flat_map(|agreed| agreed.formats).flatten().collect();
+        for (number, format) in self.options.offered() {
+            if self.formats.iter().any(|(_, own)| *own == format) {
+                continue;
+            }
+            // A number keeps its meaning for the whole session (RFC 3264, section 8.3.2).
+            let known = agreed.iter().find(|(_, own)| *own == format).map(|(number, _)| *number);
+            let is_free = |number: &u8| self.formats.iter().chain(&agreed).all(|(own, _)| own != number);
+            let number = known.or_else(|| std::iter::once(number).chain((DYNAMIC..128).rev()).find(is_free));
+            self.formats.extend(number.map(|number| (number, format)));
+        }
+        let in_use = self.agreed.map(|agreed| Format::Audio(agreed.codec()));
+        self.formats.sort_by_key(|(_, format)| (matches!(format, Format::Events { .. }), Some(*format) != in_use));
+        self.offer()
     }
 
     /// Like [`Self::read_answer`], for plain G.711 only.
@@ -335,6 +386,11 @@ impl Session {
     pub fn read_offer(&mut self, offer: &[u8]) -> Option<(String, Agreement)> {
         let offer = String::from_utf8_lossy(offer);
         let all = Some(sections(&offer)).filter(|all| all.len() <= STREAMS_MAX)?;
+        if let Some(agreed) = self.agreed.as_mut().filter(|_| removes_audio(&all)) {
+            (agreed.sends, agreed.receives) = (false, false);
+            let agreement = *agreed;
+            return Some((self.describe(all.iter().map(Section::declined).collect()), agreement));
+        }
         let usable = all.iter().enumerate().filter_map(|(at, section)| Some((at, section.read(&self.options, &[])?)));
         let (chosen, (mut agreement, crypto)) =
             usable.min_by_key(|(_, (agreement, crypto))| (crypto.is_none(), self.options.rank(agreement.codec())))?;
@@ -342,24 +398,13 @@ impl Session {
         self.crypto = crypto.zip(agreement.secrets).map(|(peers, secrets)| Crypto { key: secrets.own, ..peers });
         let numbers = std::iter::once(agreement.codec.1).chain(agreement.events);
         self.formats = numbers.filter_map(|number| Some((number, agreement.format(number)?))).collect();
-        let with = |direction: &str| {
-            let stream = |(at, section): (usize, &Section<'_>)| {
-                let word = |at: usize| {
-                    section.words.get(at).filter(|word| word.bytes().all(|byte| byte.is_ascii_graphic())).unwrap_or(&"0")
-                };
-                if at == chosen {
-                    audio(self.address.port(), word(2), &self.formats, self.crypto, direction)
-                } else {
-                    format!("m={} 0 {} {}\r\n", word(0), word(2), word(3))
-                }
-            };
-            all.iter().enumerate().map(stream).collect::<String>()
-        };
+        self.declined = [&all[..chosen], &all[chosen + 1..]].map(|others| others.iter().map(Section::declined).collect());
+        all[chosen].word(2).clone_into(&mut self.profile);
+        self.packet_ms = agreement.packet_ms.unwrap_or(USUAL_PACKET_MS);
         let direction =
             ["inactive", "recvonly", "sendonly", "sendrecv"][usize::from(agreement.receives) * 2 + usize::from(agreement.sends)];
-        let streams = with(direction);
-        (self.offered, self.agreed) = (with("sendrecv"), Some(agreement));
-        Some((self.describe(streams), agreement))
+        self.agreed = Some(agreement);
+        Some((self.describe(self.streams(direction)), agreement))
     }
 
     /// A new key or address may be another device, which gets a new key of ours (RFC 4568, section 7.1.4).
@@ -367,6 +412,22 @@ impl Session {
         let stays = |old: SocketAddr| old == address || old.ip().is_unspecified() || address.ip().is_unspecified();
         let kept = self.agreed.filter(|old| stays(old.address)).and_then(|old| old.secrets).filter(|old| old.peers == peers);
         kept.unwrap_or_else(|| Secrets { own: Key::random(Some(peers)), peers })
+    }
+
+    fn streams(&self, direction: &str) -> String {
+        let Self { declined: [before, after], profile, packet_ms, .. } = self;
+        let mut numbers = String::new();
+        let mut lines = String::new();
+        for (number, format) in &self.formats {
+            numbers += &format!(" {number}");
+            lines.extend(
+                FORMATS.iter().find(|(_, own, _)| own == format).map(|(_, _, name)| format!("a=rtpmap:{number} {name}\r\n")),
+            );
+            lines.extend(matches!(format, Format::Events { .. }).then(|| format!("a=fmtp:{number} 0-15\r\n")));
+        }
+        lines.extend(self.crypto.as_ref().map(Crypto::line));
+        let port = self.address.port();
+        format!("{before}m=audio {port} {profile}{numbers}\r\n{lines}a=ptime:{packet_ms}\r\na={direction}\r\n{after}")
     }
 
     fn describe(&mut self, streams: String) -> String {
@@ -377,15 +438,10 @@ impl Session {
     }
 }
 
-fn audio(port: u16, profile: &str, formats: &[(u8, Format)], crypto: Option<Crypto>, direction: &str) -> String {
-    let (mut numbers, mut lines) = (String::new(), String::new());
-    for (number, format) in formats {
-        numbers += &format!(" {number}");
-        lines.extend(FORMATS.iter().find(|(_, own, _)| own == format).map(|(_, _, name)| format!("a=rtpmap:{number} {name}\r\n")));
-        lines.extend(matches!(format, Format::Events { .. }).then(|| format!("a=fmtp:{number} 0-15\r\n")));
-    }
-    lines.extend(crypto.as_ref().map(Crypto::line));
-    format!("m=audio {port} {profile}{numbers}\r\n{lines}a=ptime:20\r\na={direction}\r\n")
+/// Whether an offer in a running session has taken its audio away (RFC 3264, section 8.2).
+fn removes_audio(offer: &[Section<'_>]) -> bool {
+    let mut audio = offer.iter().filter(|section| section.word(0) == "audio").peekable();
+    audio.peek().is_some() && audio.all(|section| section.words.get(1) == Some(&"0"))
 }
 
 #[cfg(test)]
@@ -415,6 +471,16 @@ mod tests {
         let agreement = calling.read_answer(&sdp).expect("a codec");
         assert_eq!((agreement.codec, agreement.events), ((Codec::G722, 9), Some(97)));
         assert_eq!([97, 101].map(|number| agreement.format(number)), [Some(Format::Events { ticks: 1 }); 2]);
+    }
+
+    #[test]
+    fn a_full_offer_adds_our_other_codecs_and_gives_no_number_a_new_meaning() {
+        let mut own = session(&[Codec::Pcma, Codec::Opus, Codec::Pcmu], Srtp::Off, Keys::Auto);
+        own.read_offer(&described("RTP/AVP 0 111\na=rtpmap:111 telephone-event/8000\nm=video 9 RTP/AVP 31")).expect("a codec");
+        assert!(own.offer().contains("AVP 0 111\r"));
+        let offer = own.full_offer();
+        assert!(offer.contains("AVP 0 8 127 111 110\r") && offer.ends_with("m=video 0 RTP/AVP 31\r\n"), "{offer}");
+        assert_eq!(own.read_answer(&described("RTP/AVP 8")).map(|agreed| agreed.codec), Some((Codec::Pcma, 8)));
     }
 
     #[test]

@@ -2,8 +2,8 @@
 
 use super::caller::{Phase, Stage};
 use super::connection::{Connection, Progress};
-use super::{Call, Step};
-use crate::lost::{OpenLeg, Saver};
+use super::{CUSTOMER, Call, Step};
+use crate::lost::{OpenDialog, OpenLeg, Saver};
 use std::time::Duration;
 use tidegate_media::LegId;
 use tidegate_model::internal::CallRecord;
@@ -71,8 +71,22 @@ impl Call {
                 is_held: own.hold.is_running(),
             };
             let legs = open().map(leg).collect();
-            self.saver.get_or_insert_with(|| Saver::start(self.log.clone())).update(&self.log, legs).await;
+            let dialogs = self.open_dialogs();
+            self.saver.get_or_insert_with(|| Saver::start(self.log.clone())).update(&self.log, legs, dialogs).await;
         }
+    }
+
+    fn open_dialogs(&mut self) -> Vec<OpenDialog> {
+        let others = self.outside.iter().map(|outside| outside.leg).chain(self.second_call.iter().map(|second| second.leg));
+        let legs: Vec<_> = self.parties.iter().map(|party| party.leg).chain(others).chain([CUSTOMER]).collect();
+        let mut dialogs = Vec::new();
+        for leg in legs {
+            let Some(connection) = self.connection(leg) else { continue };
+            let trunk = connection.trunk().map(|trunk| trunk.name.clone());
+            let saved = connection.line.saved_dialogs(&connection.summary().call_id);
+            dialogs.extend(saved.into_iter().map(|dialog| OpenDialog { dialog, trunk: trunk.clone() }));
+        }
+        dialogs
     }
 
     pub(super) async fn log_record(&self, record: &CallRecord) -> Step {

@@ -163,7 +163,7 @@ impl Location {
     }
 
     /// A call to it, which shows the number `from`.
-    pub(crate) fn outgoing(self, exchange: &Arc<Exchange>, line: &Line, from: &str) -> Outgoing {
+    pub(crate) fn outgoing(self, exchange: &Arc<Exchange>, line: &Arc<Line>, from: &str) -> Outgoing {
         let call_id = random_text(24);
         let flow = self.flow.clone().unwrap_or_else(|| self.open_tunnel(Arc::clone(exchange), line, call_id.clone()));
         let from = format!("sip:{from}@{}", line.config.settings.phone_domain.clone().unwrap_or_else(|| self.local.to_string()));

@@ -26,7 +26,7 @@ mod transport;
 
 pub(crate) use check::ALLOW;
 pub use check::check;
-pub(crate) use dialog::{End, Event, Identity, Incoming, Leg, Outgoing, Peers, Refer, Summary};
+pub(crate) use dialog::{End, Event, Identity, Incoming, Leg, Observer, Outgoing, Peers, Refer, SavedDialog, Summary};
 pub use digest::{Challenger, Login};
 pub(crate) use flow::{Authorities, Flow, Tap, Target, Transport};
 pub(crate) use identity::{caller, dialled};

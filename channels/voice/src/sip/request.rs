@@ -54,6 +54,11 @@ impl Route {
         Self { flow, call_id: random_text(24), local, remote, target, contact: None, proxies: Vec::new(), sequence: Arc::default() }
     }
 
+    /// Its next request follows this CSeq.
+    pub(super) fn after(self, number: u32) -> Self {
+        Self { sequence: Arc::new(number.into()), ..self }
+    }
+
     pub(super) fn follow_contact(&mut self, message: &Message) {
         if let Some(contact) = message.address("Contact").filter(|contact| message::host(contact.uri).is_some()) {
             self.contact = Some(contact.uri.to_owned());

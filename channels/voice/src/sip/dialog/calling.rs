@@ -175,6 +175,11 @@ impl Dialog {
         self.summary.lock().status = Some(status);
         if status >= 300 {
             self.note_reason(&response);
+            if let Some(pause_s) = response.number("Retry-After").filter(|_| status == 503)
+                && let Some(observer) = self.peers.observer()
+            {
+                observer.unavailable(invite.route.flow.peer, Duration::from_secs(pause_s.into()));
+            }
             self.state = State::Over;
             return self.end(End::Refused(status));
         }

@@ -4,13 +4,15 @@
 
 mod calling;
 mod leg;
+mod orphan;
 mod path;
 mod refer;
 mod serving;
 
 pub(crate) use calling::{Identity, Outgoing};
 pub(crate) use leg::{End, Event, Leg, Refer, Summary};
-pub(crate) use path::Peers;
+pub(crate) use orphan::SavedDialog;
+pub(crate) use path::{Observer, Peers};
 pub(crate) use serving::Incoming;
 
 use super::Stack;
@@ -43,6 +45,9 @@ const REASON_MAX: usize = 128;
 const ENDING_MAX: Duration = Duration::from_secs(70);
 /// How long a request without a response holds up the next one.
 const TURN_MAX: Duration = Duration::from_secs(2);
+/// How often a refresh is repeated after a server's error, and the pause if the server names none.
+const REFRESH_RETRIES_MAX: u8 = 4;
+const REFRESH_PAUSE_S: u32 = 5;
 
 /// How the stack finds a dialog.
 pub(super) struct Handle {
@@ -109,6 +114,9 @@ struct Dialog {
     /// The highest Min-SE that the peer has named.
     interval_min_s: Option<u32>,
     refresh: Instant,
+    /// When the session ends without a refresh.
+    expires: Instant,
+    refresh_retries: u8,
     keep_alive: Instant,
     /// Set once the dialog is to end: when to give up ending it properly.
     ending: Option<Instant>,
@@ -159,6 +167,8 @@ impl Dialog {
             interval_s: SESSION_S,
             interval_min_s: None,
             refresh: Instant::now() + Duration::from_secs(SESSION_S.into()),
+            expires: Instant::now() + Duration::from_secs(SESSION_S.into()),
+            refresh_retries: 0,
             keep_alive: Instant::now() + KEEP_ALIVE,
             ending: None,
         };
@@ -304,7 +314,17 @@ impl Dialog {
         self.interval_s = interval_s.unwrap_or(SESSION_S).clamp(self.stack.session_min_s, SESSION_MAX_S);
         let interval = Duration::from_secs(self.interval_s.into());
         let early = if peer_refreshes { (interval / 3).min(Duration::from_secs(32)) } else { interval / 2 };
-        self.refresh = Instant::now() + interval - early;
+        self.expires = Instant::now() + interval;
+        self.refresh = self.expires - early;
+        self.refresh_retries = 0;
+    }
+
+    /// Only a 2xx extends the session (RFC 4028, section 10), and the peer may hang up a third of the interval before its end.
+    fn retry_refresh(&mut self, pause_s: Option<u32>) {
+        let now = Instant::now();
+        let pause = Duration::from_secs(pause_s.unwrap_or(REFRESH_PAUSE_S).into());
+        self.refresh = now + pause.min(self.expires.saturating_duration_since(now) / 4).max(Duration::from_secs(1));
+        self.refresh_retries += 1;
     }
 
     fn timer_lines(&self) -> String {
@@ -428,6 +448,7 @@ impl Dialog {
             }
             return;
         };
+        let pause_s = response.number("Retry-After");
         match response.status().unwrap_or_default() {
             ..300 => {
                 let answer = response.sdp().filter(|_| request.method == "INVITE").and_then(|sdp| self.session.read_answer(sdp));
@@ -439,6 +460,9 @@ impl Dialog {
             491 => {}
             422 if self.raise_interval(&response) => {}
             405 | 501 if self.takes_update => self.takes_update = false,
+            status if (matches!(status, 500 | 502..=504) || pause_s.is_some()) && self.refresh_retries < REFRESH_RETRIES_MAX => {
+                self.retry_refresh(pause_s);
+            }
             // Whoever answers is still there.
             _ => self.set_timer(Some(self.interval_s), false),
         }
@@ -447,6 +471,7 @@ impl Dialog {
     /// A 2xx to our INVITE or UPDATE.
     fn on_accepted(&mut self, request: Request, response: &Message) {
         self.route.follow_contact(response);
+        self.report_path();
         let peer_refreshes = message::parameter(response.header("Session-Expires"), "refresher") == Some("uas");
         self.set_timer(response.number("Session-Expires"), peer_refreshes);
         if request.method == "INVITE" {
@@ -460,5 +485,8 @@ impl Drop for Dialog {
     fn drop(&mut self) {
         self.end(End::Failed);
         self.stack.dialogs.lock().remove(&self.tag);
+        if let Some(observer) = self.peers.observer() {
+            observer.saved(&self.route.call_id, &self.tag, None);
+        }
     }
 }

@@ -136,7 +136,7 @@ impl Dialog {
             lines: recorded + &self.capabilities(),
             timer_lines: self.restart_timer(invite),
             awaits_answer: answer.is_none(),
-            sdp: self.adopt(answer).unwrap_or_else(|| self.session.offer()),
+            sdp: self.adopt(answer).unwrap_or_else(|| self.session.full_offer()),
             has_sent_sdp: false,
             rseq: invite.lists("Require", "100rel").then(|| getrandom::u32().unwrap_or(0) >> 2),
             repeat: None,
@@ -178,6 +178,7 @@ impl Dialog {
             served.send(status);
             if status == 200 {
                 (self.state, self.summary.lock().status) = (State::Up, Some(status));
+                self.report_path();
             }
         }
     }
@@ -239,12 +240,17 @@ impl Dialog {
         if self.route.flow.is_closed() && self.route.flow.transport == transaction.flow.transport {
             self.route.flow = transaction.flow.clone();
         }
+        let is_late = number < self.remote_number;
+        // Before the answer, each fork has numbers of its own.
+        if !is_late && !self.is_calling() {
+            self.remote_number = number;
+        }
         match method {
             "BYE" => {
                 self.on_hung_up(request);
                 transaction.respond(200, "", "");
             }
-            _ if number < self.remote_number => transaction.respond(500, "", ""),
+            _ if is_late => transaction.respond(500, "", ""),
             "INVITE" | "UPDATE" => match self.may_change(request).and_then(|()| negotiate(request, &self.stack, &mut self.session))
             {
                 Ok(answer) => self.on_change(transaction, request, answer),
@@ -285,6 +291,7 @@ impl Dialog {
         if !self.is_calling() {
             self.route.flow = transaction.flow.clone();
             self.route.follow_contact(request);
+            self.report_path();
         }
         if request.method() == "INVITE" {
             return self.serve(transaction, request, answer).send(200);
