@@ -133,3 +133,10 @@ test("WeChat's own transcript is marked, and the customer's next words are not",
   const { texts } = show(numbered({ kind: "other", text: undefined, fact: { kind: "transcript", start: "Where" } }, { text: "Where is it?" }, { text: "Where?" }));
   expect([2, 3].map((n) => texts(`[data-n='${n}'] [data-transcript]`))).toEqual([["Automatic transcript, which may contain errors"], []]);
 });
+
+test("a lost recording is told apart from a pause", () => {
+  const paused = { kind: "call", event: "recording_paused" };
+  const [pause, loss] = show(numbered({ ...paused, text: "" }, { ...paused, text: "lost" })).texts("[data-n]");
+  expect(pause).toContain("Recording paused");
+  expect(loss).toContain("The recording could not be stored");
+});
