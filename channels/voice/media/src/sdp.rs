@@ -211,7 +211,9 @@ fn sections(text: &str) -> Vec<Section<'_>> {
             ("c=IN", rest) => section.host = rest.split([' ', '/']).nth(1).and_then(|host| host.parse().ok()),
             (direction @ ("a=sendrecv" | "a=sendonly" | "a=recvonly" | "a=inactive"), _) => section.direction = &direction[2..],
             ("a=rtcp", rest) => section.rtcp_port = rest.split(' ').next().and_then(|port| port.parse().ok()),
-            ("a=ptime", rest) => section.packet_ms = rest.parse().ok().filter(|ms| PACKET_MS.contains(ms) && ms % 10 == 0),
+            ("a=ptime", rest) => {
+                section.packet_ms = rest.parse::<u8>().ok().filter(|ms| PACKET_MS.contains(ms) && ms.is_multiple_of(10))
+            }
             ("a=rtpmap", rest) if !section.words.is_empty() && section.names.len() < 128 => {
                 section.names.extend(rest.split_once(' ').and_then(|(number, name)| Some((number.parse().ok()?, name.trim()))));
             }
