@@ -69,6 +69,40 @@ fn a_call_goes_out_on_the_second_trunk_when_the_first_answers_503_or_is_dead() {
 }
 
 #[test]
+fn each_trunk_says_which_refusals_try_the_next() {
+    let mut carriers = [0.0; 3].map(Phone::new);
+    let keys = ["", "failover_statuses = [404]", ""];
+    let trunks = [0, 1, 2].map(|at| trunk(&format!("t{at}"), &carriers[at], &format!("options_s = 0\n{}", keys[at])));
+    let (centre, mut agent) = open("", &trunks.concat());
+    for (number, statuses) in [("+15550141", &[402, 404, 486][..]), ("+15550142", &[403, 403][..])] {
+        dials(&centre, &mut agent, number);
+        for (carrier, status) in carriers.iter_mut().zip(statuses) {
+            responds(carrier, "INVITE", &format!("{status} Refused"));
+        }
+        agent.is_hung_up_on();
+    }
+    assert!(!carriers[2].has("INVITE"));
+    assert_eq!(counted(&centre, "failovers"), Some(3));
+}
+
+#[test]
+fn a_challenge_to_the_bye_of_an_incoming_call_is_answered() {
+    let mut agent = Phone::new(AGENT);
+    let site =
+        super::site("", &format!("{LOOPBACK}username = 'shop'\npassword_file = 'trunk.password'\n{}", phones(&[agent.uri()])));
+    std::fs::write(site.path("trunk.password"), "a-password-of-some-length\n").expect("written");
+    let centre = Centre::of(site);
+    centre.ready(1);
+    let mut caller = centre.call();
+    agent.answers();
+    caller.hears(&[AGENT]);
+    agent.hangs_up();
+    responds(&mut caller, "BYE", "407 Login\r\nProxy-Authenticate: Digest realm=\"carrier\", nonce=\"1\"");
+    let bye = caller.expect("BYE");
+    assert!(bye.header("Proxy-Authorization").contains("username=\"shop\""), "{bye:?}");
+}
+
+#[test]
 fn a_trunk_rests_for_as_long_as_its_503_asks() {
     let mut first = Phone::new(0.0);
     let mut second = Phone::new(0.0);

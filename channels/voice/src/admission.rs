@@ -226,7 +226,8 @@ fn admit(exchange: &Arc<Exchange>, line: &Arc<Line>, at: usize, dialled: &str, i
         return line.report(host, &message, Reason::Offer);
     };
     let to = trunk.settings.rewrite.called_in.apply(dialled);
-    let origin = Origin::Trunk(Box::new(incoming), port, line.config.route(&to), Arrival { trunk: at, to });
+    let origin =
+        Origin::Trunk(Box::new(incoming.with_login(trunk.login.clone())), port, line.config.route(&to), Arrival { trunk: at, to });
     tokio::spawn(call::open(Opening::new(slot, origin, number, name)));
 }
 

@@ -143,9 +143,15 @@ impl Dialler {
 
     /// Takes the end of an unanswered attempt. True if another route is worth trying: the fault was the route's, and no phone rang.
     pub(crate) fn failed(&mut self, end: End, has_rung: bool, provisional: Option<u16>) -> bool {
+        let trunk = self.trunk.map(|(at, _)| &self.line.config.trunks[at]);
+        let is_trunks_fault = matches!(end, End::Refused(status) if trunk.is_some_and(|trunk| trunk.fails_over(status)));
+        if is_trunks_fault {
+            // Its other addresses have the same account.
+            self.steps.retain(|step| !matches!(step, Step::Address(..)));
+        }
         match end {
             End::Unreachable if !has_rung => self.unreachable("a call got no response"),
-            End::Refused(status @ (401 | 407 | 408 | 500..600)) if !has_rung => {
+            End::Refused(status) if !has_rung && (is_trunks_fault || matches!(status, 401 | 407 | 408 | 500..600)) => {
                 if let Some((at, has_responded)) = &mut self.trunk {
                     *has_responded = true;
                     self.line.health.note(format!("trunk {} refused a call with {status}", self.line.config.trunks[*at].name));
@@ -154,7 +160,7 @@ impl Dialler {
             _ => self.steps.clear(),
         }
         // Silence may be a lost response, and a timeout or a server's error may come after the call was passed on.
-        if self.is_at_most_once && (provisional > Some(100) || !matches!(end, End::Refused(401 | 407 | 503))) {
+        if self.is_at_most_once && (provisional > Some(100) || !(is_trunks_fault || matches!(end, End::Refused(401 | 407 | 503)))) {
             self.steps.clear();
         }
         if !self.steps.is_empty() && self.trunk.is_some() {

@@ -242,6 +242,9 @@ pub struct Trunk {
     /// Seconds to wait for a first response before the next address or trunk is tried; defaults to 4.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) timeout_s: Option<u16>,
+    /// The refusals after which the next trunk is tried, besides 401, 407, 408 and 5xx; defaults to 402 and 403.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) failover_statuses: Option<Vec<u16>>,
     /// The most outgoing calls that a node starts over it in a second; by default unlimited.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) calls_per_second: Option<u16>,

@@ -781,6 +781,7 @@ key-ice = TURN server
 key-identity = Header for the caller ID
 key-length = Number of digits
 key-lookup = Ask the back end
+key-failover_statuses = Refusals that try the next trunk
 key-options_s = Health check every
 key-otherwise = After the last try
 key-phone = Desk phone

@@ -777,6 +777,7 @@ key-ice = TURN 服务器
 key-identity = 携带主叫号码的头域
 key-length = 号码位数
 key-lookup = 查询业务系统
+key-failover_statuses = 改走下一条中继的拒绝状态码
 key-options_s = 健康检查间隔
 key-otherwise = 最后一次尝试之后
 key-phone = 话机

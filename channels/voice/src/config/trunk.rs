@@ -9,6 +9,8 @@ use tidegate_channels::channel::Check;
 use tidegate_media::sdp;
 
 const RULES_MAX: usize = 20;
+/// No credit, and no permission: faults of the account, which another carrier need not share.
+const FAILOVER_STATUSES: [u16; 2] = [402, 403];
 
 #[derive(Clone, PartialEq)]
 pub(crate) struct Trunk {
@@ -38,6 +40,11 @@ impl Trunk {
 
     pub(crate) fn timeout(&self) -> Duration {
         Duration::from_secs(self.settings.timeout_s.unwrap_or(4).into())
+    }
+
+    /// Whether this refusal is the trunk's own, and says nothing about the number.
+    pub(crate) fn fails_over(&self, status: u16) -> bool {
+        self.settings.failover_statuses.as_deref().unwrap_or(&FAILOVER_STATUSES).contains(&status)
     }
 
     pub(crate) fn media(&self) -> sdp::Options {
@@ -114,6 +121,8 @@ fn check_values(trunk: &settings::Trunk, at: &str, check: &mut Check<'_>) {
     require("dial", trunk.dial.iter().all(|text| is_number_pattern(text)), "expected numbers, or beginnings such as \"+1555*\"");
     require("options_s", trunk.options_s <= Some(3_600), "must be 0 to 3600");
     require("calls_per_second", trunk.calls_per_second.is_none_or(|calls| (1..=1_000).contains(&calls)), "must be 1 to 1000");
+    let are_refusals = trunk.failover_statuses.iter().flatten().all(|status| (400..700).contains(status));
+    require("failover_statuses", are_refusals, "expected SIP statuses from 400 to 699");
     require("timeout_s", trunk.timeout_s.is_none_or(|seconds| (1..=32).contains(&seconds)), "must be 1 to 32");
     for (key, is_set) in
         [("domain", trunk.domain.is_some()), ("dial", !trunk.dial.is_empty()), ("options_s", trunk.options_s > Some(0))]

@@ -4,6 +4,7 @@ use super::leg::{End, Event, Leg};
 use super::path::Peers;
 use super::{Dialog, SESSION_S, State};
 use crate::sip::check::{ALLOW, Refusal};
+use crate::sip::digest::Login;
 use crate::sip::message::{self, Message};
 use crate::sip::request::Route;
 use crate::sip::transaction::{Server, T1, T2, TIMEOUT};
@@ -19,6 +20,7 @@ pub(crate) struct Incoming {
     session: Session,
     answer: Option<(String, Agreement)>,
     is_pinned: bool,
+    login: Option<Login>,
 }
 
 /// An INVITE that we answer, until its ACK.
@@ -77,7 +79,7 @@ impl Invite {
     pub(crate) fn take(self, mut session: Session) -> Option<Incoming> {
         let answer =
             negotiate(&self.message, &self.stack, &mut session).map_err(|(status, extra)| self.refuse(status, &extra)).ok()?;
-        Some(Incoming { invite: self, session, answer, is_pinned: false })
+        Some(Incoming { invite: self, session, answer, is_pinned: false, login: None })
     }
 }
 
@@ -104,9 +106,14 @@ impl Incoming {
         Self { is_pinned: true, ..self }
     }
 
+    /// For a peer that challenges our requests in the call (RFC 3261, section 22.2).
+    pub(crate) fn with_login(self, login: Option<Login>) -> Self {
+        Self { login, ..self }
+    }
+
     /// Says 100 Trying, and waits for [`Leg::answer`].
     pub(crate) fn start(self, peers: Peers, events: impl Fn(Event) + Send + Sync + 'static) -> Leg {
-        let Self { invite: Invite { stack, message, transaction, .. }, session, answer, is_pinned } = self;
+        let Self { invite: Invite { stack, message, transaction, .. }, session, answer, is_pinned, login } = self;
         let uri = |name| message.address(name).map_or("", |address| address.uri);
         let mut route = Route::new(transaction.flow.clone(), uri("To"), &transaction.tag, uri("From"));
         route.remote += &format!(";tag={}", message.tag("From").unwrap_or_default());
@@ -115,6 +122,7 @@ impl Incoming {
         let is_secure = route.next_hop().into_iter().chain([message.uri()]).any(|uri| uri.starts_with("sips:"));
         let (mut dialog, inbox) = Dialog::new(stack, transaction.tag.clone(), route, peers, session, Box::new(events));
         (dialog.is_pinned, dialog.is_secure) = (is_pinned, is_secure);
+        dialog.login = login;
         transaction.respond(100, "", "");
         // A CANCEL that came before this had no dialog to go to.
         let is_cancelled = transaction.is_cancelled();
