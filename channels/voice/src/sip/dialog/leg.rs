@@ -53,15 +53,14 @@ pub(crate) struct Summary {
     pub reason: String,
 }
 
-/// No SIP status: as [`Command::ReferProgress`], it asks for a refresh of the session.
-pub(super) const PROBE: u16 = 0;
-
 pub(super) enum Command {
     /// To the first INVITE, with this status.
     Respond(u16),
     Key(char),
     Refer(String, Option<String>),
     ReferProgress(u16),
+    /// Refreshes the session now.
+    Probe,
 }
 
 /// A call's hold on a dialog. Dropping it ends the dialog, after the commands that were given.
@@ -106,7 +105,7 @@ impl Leg {
 
     /// Refreshes the session now. The dialog ends as failed if the peer does not know it, or does not respond.
     pub(crate) async fn probe(&self) {
-        self.send(Command::ReferProgress(PROBE)).await;
+        self.send(Command::Probe).await;
     }
 
     pub(crate) fn summary(&self) -> Summary {

@@ -390,6 +390,7 @@ impl Dialog {
             }
             Command::Refer(user, domain) => self.refer(&user, domain.as_deref()),
             Command::ReferProgress(status) => self.refer_progress(status),
+            Command::Probe => self.refresh = Instant::now(),
         }
     }
 

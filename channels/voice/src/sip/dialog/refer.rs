@@ -1,6 +1,6 @@
 //! Transfers by REFER in both directions, with their progress by NOTIFY (RFC 3515, RFC 3891, RFC 5589).
 
-use super::leg::{Event, PROBE, Refer};
+use super::leg::{Event, Refer};
 use super::{Dialog, State};
 use crate::sip::message::{self, Address, Message};
 use crate::sip::transaction::Server;
@@ -97,10 +97,6 @@ impl Dialog {
     }
 
     pub(super) fn refer_progress(&mut self, status: u16) {
-        if status == PROBE {
-            self.refresh = Instant::now();
-            return;
-        }
         let Some(id) = self.transfers.subscription else { return };
         self.transfers.subscription.take_if(|_| status >= 200);
         match self.transfers.undecided.take() {
