@@ -119,6 +119,26 @@ mod tests {
     }
 
     #[test]
+    fn long_speech_that_begins_late_is_a_machine_and_a_few_more_words_are_not() {
+        // Silence and speech take turns, in milliseconds.
+        for (rhythm, expected) in [
+            (&[1_200, 8_000][..], true),
+            (&[200, 400, 620, 8_000], true),
+            (&[3_000, 1_200, 300, 1_200, 300, 4_000], true),
+            (&[200, 400, 900, 400, 900, 2_000, 700, 1_500], false),
+            (&[6_000, 8_000], false),
+        ] {
+            let levels = rhythm.iter().zip([0, 4_000].into_iter().cycle());
+            let mut greeting = Greeting::default();
+            let is_machine = levels.flat_map(|(ms, level)| (0..ms / FRAME_MS).map(move |_| level)).any(|level| {
+                greeting.hear([level; FRAME].into_iter());
+                greeting.may_be_late_machine() && greeting.is_late_machine()
+            });
+            assert_eq!(is_machine, expected, "{rhythm:?}");
+        }
+    }
+
+    #[test]
     fn a_few_words_or_none_are_a_person_and_a_long_greeting_is_a_machine() {
         let people = ["", "goodbye", "greeting", "goodbye . . . busy"].map(|script| (script, Answerer::Person));
         let machines = ["voicemail-start", "busy", "callback-exists"].map(|script| (script, Answerer::Machine));
