@@ -2,7 +2,7 @@
 
 use super::error::{Error, Result, Text, shown, text};
 use icu_normalizer::ComposingNormalizerBorrowed;
-use phonenumber::metadata::DATABASE;
+use phonenumber::metadata::{DATABASE, Descriptor, Metadata};
 use serde::{Deserialize, Serialize};
 use tidegate_identity::internal::{Country, Identity};
 use tidegate_model::{CustomerId, TenantId};
@@ -83,6 +83,7 @@ fn is_digits(text: &str) -> bool {
 }
 
 fn number(written: &str, country: Option<&str>) -> Result<String, Fault> {
+    let written = split_extension(written).map_or(written, |(number, _)| number);
     let mut plain = without_number_format(written)?.replace([' ', '-'], "");
     // The 0 of +44 (0)20 is dialled only within the country, but Italy and a few others keep theirs.
     if let Some((code, rest)) = plain.split_once("(0)")
@@ -94,7 +95,7 @@ fn number(written: &str, country: Option<&str>) -> Result<String, Fault> {
     let plain = plain.replace(['(', ')'], "");
     // Parsing is slow, and could only remove a 0 after the country code.
     let digits = plain.strip_prefix('+').filter(|digits| is_digits(digits) && (7..=15).contains(&digits.len()));
-    if digits.is_some_and(|digits| digits.starts_with('1') || !digits[..4].contains('0')) {
+    if digits.is_some_and(|digits| digits.starts_with('1') || split_code(digits).is_some_and(|(_, rest)| !rest.starts_with('0'))) {
         return Ok(plain);
     }
     if let Some(number) = country.and_then(|country| usual_national(&plain, country)) {
@@ -111,15 +112,125 @@ fn number(written: &str, country: Option<&str>) -> Result<String, Fault> {
     })
 }
 
+/// The numbering plans of an international number's country code, and the rest of its digits.
+fn split_code(digits: &str) -> Option<(Vec<&'static Metadata>, &str)> {
+    (1..=3).find_map(|length| {
+        let (code, national) = digits.split_at_checked(length).filter(|_| !digits.starts_with('0'))?;
+        Some((DATABASE.by_code(&code.parse::<u16>().ok()?)?, national))
+    })
+}
+
+fn kinds(plan: &Metadata) -> impl Iterator<Item = &Descriptor> {
+    let all = plan.descriptors();
+    let services = [all.toll_free(), all.voip(), all.uan(), all.personal_number(), all.shared_cost(), all.premium_rate()];
+    [all.mobile(), all.fixed_line()].into_iter().chain(services).flatten()
+}
+
+fn has_length(plans: &[&Metadata], national: &str) -> bool {
+    plans.iter().flat_map(|plan| kinds(plan)).any(|kind| kind.possible_length().contains(&(national.len() as u16)))
+}
+
+/// Refuses a normalised number that no numbering plan has room for. Lengths change far more rarely than the ranges in use.
+pub(crate) fn check_length(address: String, written: &str) -> Result<String, Text> {
+    let fits = |digits: &str| split_code(digits).is_some_and(|(plans, national)| has_length(&plans, national));
+    if address.strip_prefix('+').filter(|digits| is_digits(digits)).is_none_or(fits) {
+        return Ok(address);
+    }
+    let written = shown(written);
+    Err(text(
+        format!("“{written}” has too many or too few digits for its country. Write an extension as x204."),
+        format!("“{written}”的位数不符合所属国家的规则。分机号请写作 x204。"),
+    ))
+}
+
+/// The number and the extension of `312-555-0150 x204`.
+pub(crate) fn split_extension(written: &str) -> Option<(&str, &str)> {
+    let rest = written.trim_end_matches(|c: char| c.is_ascii_digit());
+    let extension = Some(&written[rest.len()..]).filter(|digits| (1..=6).contains(&digits.len()))?;
+    let (number, word) = rest.split_at(rest.find(|c: char| c.is_alphabetic() || c == '#')?);
+    let word = word.trim_end_matches(['.', ':', '=', ' ']).to_lowercase();
+    ["x", "ext", "extn", "extension", "#", "转", "分机"]
+        .contains(&&*word)
+        .then(|| (number.trim_end_matches([' ', ',', ';']), extension))
+}
+
+/// The country of `+44`, `0044`, `44` or `GB`.
+pub(crate) fn country_named(written: &str) -> Option<&'static str> {
+    let plain = written.trim().trim_start_matches('+').trim_end_matches(".0").to_uppercase();
+    let plan = match (plain.parse::<u16>(), plain.as_str()) {
+        (Ok(code), _) => DATABASE.by_code(&code)?.into_iter().max_by_key(|plan| plan.is_main_country_for_code()),
+        (_, "UK" | "UNITED KINGDOM") => DATABASE.by_id("GB"),
+        (_, "USA" | "UNITED STATES") => DATABASE.by_id("US"),
+        (_, "CHINA" | "中国") => DATABASE.by_id("CN"),
+        (_, id) => DATABASE.by_id(id),
+    };
+    plan.map(Metadata::id)
+}
+
+/// Some countries have numbers as short as a date.
+pub(crate) fn is_date(written: &str) -> bool {
+    let day = written.split([' ', 'T']).next().unwrap_or_default();
+    matches!(day.split(['-', '.', '/']).map(str::len).collect::<Vec<_>>()[..], [4, 1..=2, 1..=2] | [1..=2, 1..=2, 4] if !day.starts_with('+'))
+        && day.split(['-', '.', '/']).all(is_digits)
+}
+
+/// What looks like an address of this channel, or of any, within a text.
+pub(crate) fn addresses_in(written: &str, channel: Option<Channel>, country: Option<&str>) -> Vec<String> {
+    let plain = ComposingNormalizerBorrowed::new_nfkc().normalize(written);
+    let is_wanted = |kind| match channel {
+        Some(Channel::Sms | Channel::Whatsapp) => kind == Channel::Voice,
+        own => own.is_none_or(|own| own == kind),
+    };
+    let words =
+        plain.split(|c: char| !c.is_ascii_alphanumeric() && !"@.+-_%'".contains(c)).map(|word| word.trim_matches(['.', '\'']));
+    let is_other = |word: &&str| {
+        let kind = Channel::of_address(word);
+        kind != Channel::Voice && is_wanted(kind) && normalise(kind, word, None).is_ok()
+    };
+    let mut found: Vec<String> = words.filter(is_other).map(str::to_owned).collect();
+    let is_part = |c: char| c.is_ascii_digit() || " +-.()\u{2010}\u{2011}\u{2013}".contains(c);
+    for run in plain.split(|c| !is_part(c)).filter(|run| run.len() > 6 && is_wanted(Channel::Voice)) {
+        let groups: Vec<&str> = run.split_whitespace().filter(|group| !is_date(group)).collect();
+        let mut from = 0;
+        while from < groups.len() {
+            // Other digits may stand beside a number, so the longest that is one counts.
+            let mut candidates = (from + 1..=groups.len().min(from + 7)).rev().map(|to| (to, groups[from..to].join(" ")));
+            let number = candidates.find(|(_, number)| looks_like_number(number, country));
+            from = number.as_ref().map_or(from + 1, |(to, _)| *to);
+            found.extend(number.map(|(_, number)| number.trim_matches(['.', '-']).to_owned()));
+        }
+    }
+    found
+}
+
+/// It is asked of every cell, so it does without the parser.
+fn looks_like_number(written: &str, country: Option<&str>) -> bool {
+    let digits: String = written.trim_end_matches(".0").matches(|c: char| c.is_ascii_digit()).collect();
+    let is_in = |plan: &Metadata, national: &str| kinds(plan).any(|kind| is_of_kind(kind, national));
+    if written.trim_start_matches(['(', '-', '.']).starts_with('+') {
+        return split_code(&digits).is_some_and(|(plans, national)| {
+            has_length(&plans, national) || national.strip_prefix('0').is_some_and(|national| has_length(&plans, national))
+        });
+    }
+    let Some(plan) = country.and_then(|country| DATABASE.by_id(country)) else { return (10..=15).contains(&digits.len()) };
+    let national = plan.national_prefix().and_then(|prefix| digits.strip_prefix(prefix));
+    let abroad = digits.strip_prefix("00").or_else(|| digits.strip_prefix("011")).unwrap_or(&digits);
+    is_in(plan, &digits)
+        || national.is_some_and(|national| is_in(plan, national))
+        || abroad.len() > 10 && split_code(abroad).is_some_and(|(plans, national)| plans.iter().any(|plan| is_in(plan, national)))
+}
+
+fn is_of_kind(kind: &Descriptor, national: &str) -> bool {
+    kind.possible_length().contains(&(national.len() as u16))
+        && kind.national_number().find(national).is_some_and(|found| found.as_str() == national)
+}
+
 /// Most of a list is mobile and fixed-line numbers, which need no parser.
 fn usual_national(digits: &str, country: &str) -> Option<String> {
     let plan = DATABASE.by_id(country).filter(|_| is_digits(digits))?;
     let national = plan.national_prefix().and_then(|prefix| digits.strip_prefix(prefix)).unwrap_or(digits);
     let mut kinds = plan.descriptors().mobile().into_iter().chain(plan.descriptors().fixed_line());
-    let is_whole = kinds.any(|kind| {
-        kind.possible_length().contains(&(national.len() as u16))
-            && kind.national_number().find(national).is_some_and(|found| found.as_str() == national)
-    });
+    let is_whole = kinds.any(|kind| is_of_kind(kind, national));
     // 4915123456789 could also be a German number that has lost its +.
     let code = plan.country_code().to_string();
     (is_whole && !digits.starts_with(&code)).then(|| format!("+{code}{national}"))

@@ -1,4 +1,4 @@
-//! What a row's cells say about consent. Only a recognised yes, date or source gives it; an unclear cell refuses the line.
+//! What a row's cells say about consent. Only a recognised yes, date or source gives it; an unclear cell holds the line.
 
 use super::consent_header::{ConsentHeader, is_in, key};
 use super::error::{Text, shown, text};
@@ -24,6 +24,7 @@ const MONTHS: &str = "january february march april may june july august septembe
 #[derive(Default)]
 pub(super) struct ConsentCells<'a> {
     pub(super) is_refused: bool,
+    pub(super) is_left_out: bool,
     /// One of its columns of consent is empty.
     is_incomplete: bool,
     /// The header of the first column that gives consent.
@@ -55,10 +56,27 @@ impl<'a> ConsentCells<'a> {
             Consent | ConsentTime => return Err(unclear_value(header, value)),
             Status if is(IN_GOOD_STANDING) || is("active 有效") => {}
             Status if is_in(OPTED_OUT, &key(value)) => self.is_refused = true,
-            Status | Unclear => return Err(unclear_column(header)),
+            Status => return Err(unclear_value(header, value)),
+            Unclear => return Err(unclear_column(header)),
             Contact if is(YES) || is(NO) || is("x") => return Err(unclear_column(header)),
-            Contact | Other if mentions_opt_out(value) => return Err(unclear_column(header)),
+            Contact | Other if mentions_opt_out(value) => return Err(unclear_value(header, value)),
             Contact | Other | Exempt => {}
+        }
+        Ok(())
+    }
+
+    /// A cell whose meaning the user has given.
+    pub(super) fn add_mapped(&mut self, kind: ConsentHeader, header: &'a str, meaning: &str) -> Result<(), Text> {
+        match meaning {
+            "allow" => self.is_incomplete |= kind == ConsentHeader::Consent,
+            "consent" => _ = self.given_under.get_or_insert(header),
+            "refuse" => self.is_refused = true,
+            "skip" => self.is_left_out = true,
+            other => {
+                let other = shown(other);
+                let en = format!("The mapping's “{other}” is not allow, consent, refuse or skip.");
+                return Err(text(en, format!("映射中的“{other}”不是 allow、consent、refuse 或 skip。")));
+            }
         }
         Ok(())
     }
@@ -71,33 +89,29 @@ impl<'a> ConsentCells<'a> {
 }
 
 fn unclear_value(header: &str, value: &str) -> Text {
-    let (header, value) = (shown(header), shown(value));
+    let header = shown(header);
+    let value = shown(value);
     text(
-        format!(
-            "“{value}” under “{header}” is not a clear consent. Write yes or no under “consent”, a date under “consent date”, and a source under “consent source”."
-        ),
-        format!(
-            "“{header}”列的“{value}”不是明确的同意。请在“是否同意”列填“是”或“否”，在“同意日期”列填日期，在“同意来源”列填来源。"
-        ),
+        format!("The line is held: “{value}” under “{header}” may forbid contact. Map this value to its meaning."),
+        format!("此行暂未导入：“{header}”列的“{value}”可能表示不可联系。请映射该值的含义。"),
     )
 }
 
 fn unclear_column(header: &str) -> Text {
     let header = shown(header);
     text(
-        format!(
-            "“{header}” may be about consent. If it is, write yes or no under “consent” or “opt-out” instead. If not, head it “attribute.{header}”."
-        ),
-        format!(
-            "“{header}”列可能与同意或退订有关。如有关，请改用“是否同意”或“是否退订”列并填“是”或“否”；如无关，请将表头改为“attribute.{header}”。"
-        ),
+        format!("The line is held: “{header}” may be about consent. Map this column to its use."),
+        format!("此行暂未导入：“{header}”列可能与同意或退订有关。请映射此列的用途。"),
     )
 }
 
 fn mentions_opt_out(value: &str) -> bool {
+    let is_code = |word: &str| word.len() <= 4 && word.get(..3).is_some_and(|start| start.eq_ignore_ascii_case("dnc"));
     let key = key(value);
     !value.contains("://")
-        && (is_in("stop dnc optout unsubscribe 退订 黑名单", &key)
+        && !key.is_empty()
+        && (is_in("stop dnc dnd optout unsubscribe 退订 黑名单", &key)
+            || !value.contains('@') && value.split(|c: char| !c.is_alphanumeric()).any(is_code)
             || OPTED_OUT.split(' ').any(|it| key.contains(it))
             || forbids_contact(value))
 }
@@ -112,7 +126,10 @@ fn forbids_contact(note: &str) -> bool {
         let mut negations = words.iter().enumerate().filter(|(_, word)| is_in(NEGATIONS, word));
         let mut negated_zh =
             NEGATIONS_ZH.split(' ').filter_map(|negation| Some(clause.split_once(negation)?.1.chars().take(7).collect::<String>()));
-        negations.any(|(at, _)| words[at + 1..].iter().take(4).any(is_way))
+        // “No answer call tomorrow” forbids nothing.
+        let is_outcome =
+            |at: usize| words[at] == "no" && words.get(at + 1).is_some_and(|next| is_in("answer reply response", next));
+        negations.any(|(at, _)| !is_outcome(at) && words[at + 1..].iter().take(4).any(is_way))
             || words.windows(2).any(|pair| is_in("replied texted sent said", &pair[0]) && pair[1] == "stop")
             || negated_zh.any(|rest| WAYS_ZH.split(' ').any(|way| rest.contains(way)))
     })

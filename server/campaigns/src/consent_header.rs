@@ -43,7 +43,7 @@ pub(super) enum ConsentHeader {
     Unclear,
     /// It names a way of contact, as “Can text” does, so a yes or no in it is unclear.
     Contact,
-    /// It is about another channel, or is declared an attribute.
+    /// It is about another channel.
     Exempt,
     Other,
 }
@@ -65,10 +65,7 @@ impl ConsentHeader {
     pub(super) fn of(header: &str, channel: Channel) -> Self {
         // Salesforce ends the names of custom fields with __c.
         let letters = key(header.trim_end_matches("__c"));
-        if header.starts_with(ATTRIBUTE_PREFIX) {
-            return Self::Exempt;
-        }
-        if ["link", "url", "链接", "授权码"].iter().any(|end| letters.ends_with(end)) {
+        if header.starts_with(ATTRIBUTE_PREFIX) || ["link", "url", "链接", "授权码"].iter().any(|end| letters.ends_with(end)) {
             return Self::Other;
         }
         if let Some(known) = Self::of_known_words(letters.trim_end_matches(char::is_numeric), channel) {

@@ -4,6 +4,7 @@
 
 use super::error::{Error, Result, text};
 use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tidegate_feature::internal::{inflate, kinds};
@@ -32,6 +33,26 @@ pub(crate) enum Source {
     OptOut,
     Agent,
     Word,
+}
+
+/// What an entry stops: `all` contact, or only `marketing`, as a national register does.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[schema(as = DoNotCallScope)]
+pub(crate) enum Scope {
+    #[default]
+    All,
+    Marketing,
+}
+
+impl Scope {
+    /// What is hashed. Each scope has an entry of its own, so that a START which withdraws one leaves the other.
+    fn name(self, address: &str) -> Cow<'_, str> {
+        match self {
+            Self::All => address.into(),
+            Self::Marketing => format!("marketing {address}").into(),
+        }
+    }
 }
 
 /// A source, and the time at which the address was added.
@@ -125,6 +146,13 @@ impl List {
         if self.stored.is_some() { ENTRIES_MAX } else { HELD_MAX }
     }
 
+    /// The entry with the widest scope.
+    pub(crate) fn scoped_entry(&self, address: &str) -> Result<Option<(Scope, Entry)>> {
+        let find = |scope: Scope| self.entry(&scope.name(address)).map(|entry| entry.map(|entry| (scope, entry)));
+        find(Scope::All)?.map_or_else(|| find(Scope::Marketing), |found| Ok(Some(found)))
+    }
+
+    /// The entry with the scope `all`.
     pub(crate) fn entry(&self, address: &str) -> Result<Option<Entry>> {
         let (bucket, hash) = self.place(address);
         match &self.stored {
@@ -133,8 +161,18 @@ impl List {
         }
     }
 
-    /// The same for whoever decides on a call. An address that cannot be looked up counts as listed.
+    /// The entry of any scope, for whoever does not know what an attempt is for.
     pub(crate) fn get(&self, address: &str) -> Option<Entry> {
+        self.stops(address, true)
+    }
+
+    /// The entry that forbids an attempt. A call by hand heeds no register.
+    pub(crate) fn stops(&self, address: &str, heeds_register: bool) -> Option<Entry> {
+        self.read(address).or_else(|| heeds_register.then(|| self.read(&Scope::Marketing.name(address)))?)
+    }
+
+    /// An address that cannot be looked up counts as listed.
+    fn read(&self, address: &str) -> Option<Entry> {
         self.entry(address)
             .inspect_err(|error| tracing::error!("the do-not-call list cannot be read: {error}"))
             .unwrap_or(Some((Source::Api, 0)))
@@ -175,6 +213,11 @@ impl List {
         Ok(before.is_none())
     }
 
+    /// As [`Self::add`], for an operator's entry.
+    pub(crate) fn add_scoped(&mut self, address: &str, scope: Scope, source: Source, now_ms: u64) -> Result<bool> {
+        self.add(&scope.name(address), source, now_ms)
+    }
+
     /// Withdraws an entry by word. Each `id` counts once, so a repeated START cannot undo a later STOP.
     pub(crate) fn opt_in(&mut self, address: &str, id: &str) {
         let (bucket, hash) = self.place(&format!("{address} {id}"));
@@ -187,14 +230,37 @@ impl List {
             seen.remove(0);
         }
         seen.push(hash);
-        if matches!(self.get(address), Some((Source::Word, _))) {
-            self.remove(address);
+        if matches!(self.read(address), Some((Source::Word, _))) {
+            self.set(address, None, -1);
         }
     }
 
+    /// Removes the entries of every scope.
     pub(crate) fn remove(&mut self, address: &str) {
-        if self.get(address).is_some() {
-            self.set(address, None, -1);
+        for name in [Scope::All, Scope::Marketing].map(|scope| scope.name(address)) {
+            if self.read(&name).is_some() {
+                self.set(&name, None, -1);
+            }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{List, Scope, Source};
+
+    #[test]
+    fn a_register_stops_only_marketing_and_outlasts_a_stop_and_a_start() {
+        const NUMBER: &str = "+12025550100";
+        let stopped = |list: &List| [true, false].map(|heeds_register| list.stops(NUMBER, heeds_register).is_some());
+        let mut list = List::default();
+        assert_eq!(list.add_scoped(NUMBER, Scope::Marketing, Source::Import, 1), Ok(true));
+        assert_eq!(stopped(&list), [true, false]);
+        assert_eq!(list.add(NUMBER, Source::Word, 2), Ok(true));
+        assert_eq!(stopped(&list), [true, true]);
+        list.opt_in(NUMBER, "message 1");
+        assert_eq!(stopped(&list), [true, false]);
+        list.remove(NUMBER);
+        assert_eq!((stopped(&list), list.len()), ([false, false], 0));
     }
 }

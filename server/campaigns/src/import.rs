@@ -1,13 +1,15 @@
 //! Adds a list, as JSON or as a file, to a campaign or to the do-not-call list, and reports on it in an [`Import`].
 
-use super::data::{BYTES_MAX, Data, ROWS_MAX, too_many_rows};
+use super::address::{Channel, normalise};
+use super::data::{BYTES_MAX, Campaign, Data, ROWS_MAX, too_many_rows};
 use super::do_not_call::{HELD_MAX, Source};
-use super::error::{Error, ErrorKind, Language, Result, Text, text};
+use super::error::{Error, ErrorKind, Result, Text, text};
 use super::operation::Request;
-use super::row::{NewRow, Row};
-use super::sheet::{Column, Reading};
+use super::row::{NewRow, Outcome, Row};
+use super::sheet::{Column, Found, Mapping, Reading, Sheet};
 use super::store::Store;
 use serde::Serialize;
+use std::collections::HashSet;
 use std::sync::Arc;
 use tidegate_services::internal::wall_ms;
 use utoipa::ToSchema;
@@ -29,12 +31,22 @@ pub(super) struct Import {
     added: usize,
     /// Left out, because they were there already.
     duplicates: usize,
+    /// Lines with an error, and those that are held until a column or a value is mapped.
     invalid: usize,
+    /// Lines that the mapping leaves out.
+    left_out: usize,
+    /// Pending rows that a refusal of consent ends.
+    withdrawn: usize,
     /// Added rows that have an address on the do-not-call list.
     do_not_call: usize,
     /// The first 100.
     errors: Vec<LineError>,
+    /// The first 100 things to check, such as an address outside the columns of addresses.
+    warnings: Vec<LineError>,
+    warning_count: usize,
     columns: Vec<Column>,
+    /// All of a workbook or an archive. A campaign reads one, and the do-not-call list all.
+    sheets: Vec<Sheet>,
     /// The first lines of a file that were left out as titles, totals or comments.
     skipped_lines: Vec<u64>,
     /// The first valid rows, as they were understood.
@@ -44,6 +56,8 @@ pub(super) struct Import {
 #[derive(Serialize, ToSchema)]
 #[schema(as = CampaignImportError)]
 struct LineError {
+    /// In a workbook or an archive.
+    sheet: Option<String>,
     /// The line of a file, or the place in a JSON list, from 1.
     line: u64,
     message: String,
@@ -51,32 +65,52 @@ struct LineError {
 
 impl Import {
     /// Gives each row to `take`, which returns its faults.
-    fn read(request: &Request, reading: &Reading, sent: Sent, mut take: impl FnMut(NewRow) -> Result<Vec<Text>>) -> Result<Self> {
+    fn read(
+        request: &Request,
+        mut reading: Reading,
+        sent: Sent,
+        mut take: impl FnMut(NewRow) -> Result<Vec<Text>>,
+    ) -> Result<Self> {
         let mut import = Self { dry_run: request.optional("dry_run")?.unwrap_or(false), ..Self::default() };
         let mut lines = 0;
-        let mut each = |line, row: Result<NewRow, Text>| {
+        let mut each = |sheet: &str, line: u64, found: Found| {
             // A compressed file can hold any number.
-            lines += 1;
+            lines += usize::from(!matches!(found, Found::Warning(_)));
             if lines > HELD_MAX {
                 return Err(too_long());
             }
-            row.map_or_else(|fault| Ok(vec![fault]), &mut take)?
-                .iter()
-                .for_each(|fault| import.refuse(line, fault, request.language));
+            let note = |notes: &mut Vec<LineError>, message: &Text| {
+                if notes.len() < ERRORS_MAX {
+                    let sheet = (!sheet.is_empty()).then(|| sheet.to_owned());
+                    notes.push(LineError { sheet, line, message: message.get(request.language).to_owned() });
+                }
+            };
+            let mut faults = Vec::new();
+            match found {
+                Found::Row(row) => faults = take(row)?,
+                Found::Fault(fault) => faults.push(fault),
+                Found::Warning(warning) => {
+                    import.warning_count += 1;
+                    note(&mut import.warnings, &warning);
+                }
+                Found::LeftOut => import.left_out += 1,
+            }
+            import.invalid += faults.len();
+            for fault in &faults {
+                note(&mut import.errors, fault);
+            }
             Ok(())
         };
         match sent {
-            Sent::Rows(rows) => rows.into_iter().zip(1..).try_for_each(|(row, line)| each(line, Ok(row)))?,
-            Sent::File(file) => (import.columns, import.skipped_lines) = reading.read(file, each)?,
+            Sent::Rows(rows) => rows.into_iter().zip(1..).try_for_each(|(row, line)| each("", line, Found::Row(row)))?,
+            Sent::File(mut file) => {
+                reading.mapping = request.optional::<String>("mapping")?.map(|json| Mapping::read(&json, &mut file)).transpose()?;
+                (import.columns, import.sheets) = reading.read(file, each)?;
+                let first = import.sheets.iter().find(|sheet| sheet.is_read);
+                import.skipped_lines = first.map(|sheet| sheet.skipped_lines.clone()).unwrap_or_default();
+            }
         }
         Ok(import)
-    }
-
-    fn refuse(&mut self, line: u64, fault: &Text, language: Language) {
-        self.invalid += 1;
-        if self.errors.len() < ERRORS_MAX {
-            self.errors.push(LineError { line, message: fault.get(language).to_owned() });
-        }
     }
 
     fn count(&mut self, is_new: bool) {
@@ -97,10 +131,10 @@ impl Import {
     }
 }
 
-fn too_long() -> Error {
+pub(super) fn too_long() -> Error {
     let message = text(
-        format!("A file can have {HELD_MAX} lines or addresses."),
-        format!("每个文件最多 {HELD_MAX} 行或 {HELD_MAX} 个地址。"),
+        format!("A file can have {HELD_MAX} lines or addresses, and 256 MiB when unpacked. Split it."),
+        format!("每个文件最多 {HELD_MAX} 行或 {HELD_MAX} 个地址，解压后最多 256 MiB。请拆分文件。"),
     );
     Error::new(ErrorKind::TooLarge, message)
 }
@@ -110,6 +144,21 @@ fn reading(request: &Request) -> Result<Reading> {
     Ok(Reading { sheet, address_columns, consent: request.optional("consent")?, ..Reading::default() })
 }
 
+/// Without keys, a customer has one row. A refusal always counts, and a wrong number can be corrected.
+fn without_repeats(campaign: &Campaign, mut rows: Vec<Row>) -> Vec<Row> {
+    fn customer(row: &Row) -> Option<&String> {
+        row.customer.as_ref().filter(|_| {
+            row.key.is_none() && matches!(row.result, None | Some(Outcome::Connected | Outcome::Completed | Outcome::Sent))
+        })
+    }
+    let mut unseen: HashSet<String> = rows.iter().filter_map(customer).cloned().collect();
+    if !unseen.is_empty() {
+        campaign.rows().filter_map(customer).for_each(|known| _ = unseen.remove(known));
+    }
+    rows.retain(|row| customer(row).is_none_or(|own| unseen.remove(own)));
+    rows
+}
+
 pub(super) async fn into_campaign(store: &Arc<Store>, request: Request, sent: Sent) -> Result<Import> {
     let (id, asked, now) = (request.required("campaign")?, request.clone(), wall_ms());
     let settings = Arc::clone(&store.read(request.tenant).await?.campaign(id)?.settings);
@@ -117,13 +166,13 @@ pub(super) async fn into_campaign(store: &Arc<Store>, request: Request, sent: Se
     let reading = Reading { channel: Some(channel), country: settings.country.clone(), ..reading(&request)? };
     let check = move |_: &Data| {
         let (mut rows, mut bytes, mut sample) = (Vec::<Row>::new(), 0, Vec::new());
-        let import = Import::read(&asked, &reading, sent, |new| {
+        let import = Import::read(&asked, reading, sent, |new| {
             let shown = (sample.len() < SAMPLE_ROWS).then(|| new.clone());
-            let row = match new.checked(channel, reading.country.as_deref(), now) {
+            let row = match new.checked(channel, settings.country.as_deref(), now) {
                 Ok(row) => row,
                 Err(fault) => return Ok(vec![fault]),
             };
-            sample.extend(shown.map(|shown| NewRow { addresses: row.addresses.clone(), ..shown }));
+            sample.extend(shown.map(|shown| NewRow { addresses: row.addresses.clone(), zone: row.zone.clone(), ..shown }));
             bytes += row.bytes();
             rows.push(row);
             if rows.len() > ROWS_MAX || bytes > BYTES_MAX { Err(too_many_rows()) } else { Ok(Vec::new()) }
@@ -132,28 +181,46 @@ pub(super) async fn into_campaign(store: &Arc<Store>, request: Request, sent: Se
     };
     let (import, rows) = store.compute(request.tenant, check).await?;
     let add = move |import: &mut Import, data: &mut Data| {
-        let listed: Vec<bool> = rows.iter().map(|row| row.addresses.iter().any(|address| data.is_listed(address))).collect();
+        let sent = rows.len();
+        let rows = without_repeats(data.campaign(id)?, rows);
+        import.duplicates += sent - rows.len();
+        let rules = data.campaign(id)?.settings.rules.effective();
+        let is_listed = |row: &Row| row.addresses.iter().any(|to| data.do_not_call.stops(to, rules.heeds_register(row)).is_some());
+        let kinds: Vec<_> = rows.iter().map(|row| (is_listed(row), row.is_pending())).collect();
+        let refusals = rows.iter().filter(|row| row.result == Some(Outcome::NoConsent) && row.key.is_none());
+        let refusers: HashSet<String> = refusals.filter_map(|row| row.customer.clone()).collect();
         let campaign = data.campaign_mut(id)?;
         if campaign.settings.channel != channel {
             return Err(Error::stale());
         }
-        for (number, is_listed) in campaign.append(rows)?.into_iter().zip(listed) {
+        let mut pending = campaign.counts().pending as usize;
+        for (number, (is_listed, is_pending)) in campaign.append(rows)?.into_iter().zip(kinds) {
             import.count(number.is_some());
             import.do_not_call += usize::from(number.is_some() && is_listed);
+            pending += usize::from(number.is_some() && is_pending);
         }
+        let has_refused = |row: &&Row| row.is_pending() && row.customer.as_ref().is_some_and(|own| refusers.contains(own));
+        let rows = campaign.rows().take_while(|_| !refusers.is_empty());
+        for number in rows.filter(has_refused).map(|row| row.number).collect::<Vec<_>>() {
+            campaign.update(number, |row| row.finish(Outcome::NoConsent, now));
+        }
+        import.withdrawn = pending - campaign.counts().pending as usize;
         Ok(())
     };
     import.apply(store, &request, add).await
 }
 
 pub(super) async fn into_do_not_call(store: &Arc<Store>, request: Request, country: Option<String>, sent: Sent) -> Result<Import> {
-    let (asked, reading, now) = (request.clone(), Reading { country, ..reading(&request)? }, wall_ms());
+    let asked = request.clone();
+    let reading = Reading { country: country.clone(), ..reading(&request)? };
+    let scope = request.choice("scope")?.unwrap_or_default();
+    let now = wall_ms();
     let source = if matches!(sent, Sent::File(_)) { Source::Import } else { Source::Api };
     let check = move |_: &Data| {
         let mut addresses = Vec::new();
-        // One wrong number must not keep a customer's others off the list.
-        let import = Import::read(&asked, &reading, sent, |row| {
-            let taken = row.addresses.iter().map(|written| reading.normalise(written).map(|address| addresses.push(address)));
+        let import = Import::read(&asked, reading, sent, |row| {
+            let read = |written: &String| normalise(Channel::of_address(written), written, country.as_deref());
+            let taken = row.addresses.iter().map(|written| read(written).map(|address| addresses.push(address)));
             let faults = taken.filter_map(Result::err).collect();
             if addresses.len() > HELD_MAX { Err(too_long()) } else { Ok(faults) }
         })?;
@@ -161,7 +228,9 @@ pub(super) async fn into_do_not_call(store: &Arc<Store>, request: Request, count
     };
     let (import, addresses) = store.compute(request.tenant, check).await?;
     let add = move |import: &mut Import, data: &mut Data| {
-        addresses.iter().try_for_each(|address| data.list(address, source, now).map(|is_new| import.count(is_new)))
+        addresses
+            .iter()
+            .try_for_each(|address| data.do_not_call.add_scoped(address, scope, source, now).map(|is_new| import.count(is_new)))
     };
     import.apply(store, &request, add).await
 }

@@ -3,7 +3,7 @@
 use super::accounts::Accounts;
 use super::address::{Channel, check_country, normalise};
 use super::data::{Campaign, unreadable};
-use super::do_not_call::Source;
+use super::do_not_call::{Scope, Source};
 use super::error::{Error, Result, text};
 use super::export::export;
 use super::import::{Import, Sent, into_campaign, into_do_not_call};
@@ -73,6 +73,7 @@ struct DoNotCallEntry {
     address: String,
     listed: bool,
     source: Option<Source>,
+    scope: Option<Scope>,
     added_at_ms: Option<u64>,
     /// The earlier name of `added_at_ms`.
     added_at: Option<u64>,
@@ -88,11 +89,17 @@ pub(super) fn operations() -> Vec<Route<Lists>> {
         operation.body_bytes_max(FORWARDED_BYTES_MAX).query("dry_run", any_text(), "`true` only reports what would be added.")
     };
     let imports = |operation| {
-        adds(operation).query("sheet", any_text(), "The sheet of a workbook.").query(
-            "address_columns",
-            any_text(),
-            "The headers of the columns with addresses, separated by commas.",
-        )
+        adds(operation)
+            .query("sheet", any_text(), "The sheet of a workbook.")
+            .query("address_columns", any_text(), "The headers of the columns with addresses, separated by commas.")
+            .query(
+                "mapping",
+                any_text(),
+                "JSON with the `columns` and `values` to map; or `body`, if that is the body's first line.",
+            )
+    };
+    let scoped = |operation: Route<Lists>| {
+        operation.query("scope", any_text(), "What the entries stop: `all` (the default), or only `marketing`.")
     };
     let filters = |operation: Route<Lists>| {
         operation
@@ -117,10 +124,16 @@ pub(super) fn operations() -> Vec<Route<Lists>> {
             .query("limit", any_text(), "At most so many rows; all by default.")
             .audited("campaign.export"),
         route("GET", LIST, "countDoNotCall", "Count the addresses on the do-not-call list", count),
-        adds(route("POST", LIST, "addDoNotCall", "Add addresses to the do-not-call list", add)).audited("do_not_call.add"),
-        imports(route("POST", "/v1/tenants/{tenant}/do-not-call/import", "importDoNotCall", "Add addresses from a file", import))
-            .query("country", any_text(), "The country of numbers without `+`; defaults to that of the tenant's lines.")
-            .audited("do_not_call.import"),
+        scoped(adds(route("POST", LIST, "addDoNotCall", "Add addresses to the do-not-call list", add))).audited("do_not_call.add"),
+        scoped(imports(route(
+            "POST",
+            "/v1/tenants/{tenant}/do-not-call/import",
+            "importDoNotCall",
+            "Add addresses from a file",
+            import,
+        )))
+        .query("country", any_text(), "The country of numbers without `+`; defaults to that of the tenant's lines.")
+        .audited("do_not_call.import"),
         route("POST", "/v1/tenants/{tenant}/do-not-call/check", "checkDoNotCall", "Check whether an address is listed", check)
             .audited("do_not_call.check"),
         route("POST", "/v1/tenants/{tenant}/do-not-call/remove", "removeDoNotCall", "Take an address off the list", remove)
@@ -235,8 +248,9 @@ async fn import(lists: Arc<Lists>, request: Request, Upload(file): Upload) -> Re
 
 async fn check(lists: Arc<Lists>, request: Request, body: DoNotCallAddress) -> Result<DoNotCallEntry> {
     let address = lists.address(&request, body)?;
-    let (source, added_at) = lists.store.read(request.tenant).await?.do_not_call.entry(&address)?.unzip();
-    Ok(DoNotCallEntry { address, listed: source.is_some(), source, added_at_ms: added_at, added_at })
+    let (scope, entry) = lists.store.read(request.tenant).await?.do_not_call.scoped_entry(&address)?.unzip();
+    let (source, added_at) = entry.unzip();
+    Ok(DoNotCallEntry { address, listed: source.is_some(), source, scope, added_at_ms: added_at, added_at })
 }
 
 async fn remove(lists: Arc<Lists>, request: Request, body: DoNotCallAddress) -> Result<NoContent> {

@@ -2,6 +2,7 @@
 
 use super::address::{Channel, normalise};
 use super::error::{Text, shown, text};
+use super::zones;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use tidegate_identity::internal::Identity;
@@ -72,7 +73,7 @@ pub(crate) struct Consent {
 pub(crate) struct NewRow {
     /// One to five numbers, e-mail addresses or OpenIDs, in the order in which to try them.
     pub(crate) addresses: Vec<String>,
-    /// Identifies the row within its campaign. Without it, the first address does.
+    /// Identifies the row within its campaign. Without it, the first address and the customer do.
     pub(crate) key: Option<String>,
     /// Your own id of the customer. Erasing that customer erases the row.
     pub(crate) customer: Option<String>,
@@ -151,14 +152,14 @@ impl NewRow {
             "A key, a customer id and an attribute's name are each one line of 1 to 128 characters.",
             "唯一键、客户编号和属性名均须为一行文字，长度为 1 到 128 个字符。",
         )?;
-        let zone = zone.as_deref().map(zone_name).transpose()?;
-        let mut row = Row { key, customer, attributes, zone, consent, not_before, added_at: now_ms, ..Row::default() };
+        let mut row = Row { key, customer, attributes, consent, not_before, added_at: now_ms, ..Row::default() };
         for written in &addresses {
             let address = normalise(channel, written, country)?;
             if !row.addresses.contains(&address) {
                 row.addresses.push(address);
             }
         }
+        row.zone = zone.map(|zone| zone_name(&zone, &row.addresses)).transpose()?;
         require(row.bytes() <= ROW_BYTES_MAX, "A row can hold at most 8 KiB.", "每行最多 8 KiB。")?;
         if consent_refused {
             row.finish(Outcome::NoConsent, now_ms);
@@ -167,9 +168,8 @@ impl NewRow {
     }
 }
 
-fn zone_name(written: &str) -> Result<String, Text> {
-    let name = jiff::tz::TimeZone::get(written).ok().and_then(|zone| zone.iana_name().map(str::to_owned));
-    name.ok_or_else(|| {
+pub(crate) fn zone_name(written: &str, addresses: &[String]) -> Result<String, Text> {
+    zones::of_row(written, addresses).ok_or_else(|| {
         let zone = shown(written);
         text(format!("“{zone}” is not a time zone such as Europe/London."), format!("“{zone}”不是时区名称，例如 Asia/Shanghai。"))
     })

@@ -3,6 +3,7 @@
 use super::calendar::Calendar;
 use super::error::{Error, Result, text};
 use super::presets::{Preset, defaults};
+use super::row::Row;
 use super::zones;
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
@@ -28,6 +29,9 @@ pub(crate) struct Rules {
     /// Rows without a record of consent end as `no_consent`.
     #[serde(skip_serializing_if = "Option::is_none")]
     consent_required: Option<bool>,
+    /// Whether do-not-call entries with the scope `marketing` stop this campaign. They do by default.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    register: Option<Register>,
     /// Calling hours in the callee's zone, such as `{"mon-fri": "09:00-18:00"}`.
     #[serde(skip_serializing_if = "Option::is_none")]
     hours: Option<BTreeMap<String, String>>,
@@ -75,6 +79,17 @@ pub(crate) struct Rules {
     agent_only_after_abandoned_h: Option<u32>,
 }
 
+/// `unless_consent` spares rows with a record of consent. `exempt` is for a campaign that is not marketing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[schema(as = CampaignRegisterRule)]
+enum Register {
+    #[default]
+    Applies,
+    UnlessConsent,
+    Exempt,
+}
+
 /// At most so many attempts in any period of so many days.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -88,6 +103,8 @@ pub(crate) struct AddressLimit {
 #[derive(Clone, Debug, Default, Deserialize)]
 pub(crate) struct Effective {
     pub(crate) consent_required: bool,
+    #[serde(default)]
+    register: Register,
     hours: BTreeMap<String, String>,
     holidays: Vec<String>,
     zone: Option<String>,
@@ -162,6 +179,15 @@ impl Rules {
 }
 
 impl Effective {
+    /// Whether an entry with the scope `marketing` stops an attempt for this row.
+    pub(crate) fn heeds_register(&self, row: &Row) -> bool {
+        match self.register {
+            Register::Applies => true,
+            Register::UnlessConsent => row.consent.is_none(),
+            Register::Exempt => false,
+        }
+    }
+
     /// Every zone that the callee may be in; empty if nothing tells.
     pub(crate) fn zones_of(&self, row_zone: Option<&str>, address: &str) -> Vec<TimeZone> {
         if self.calendar.is_always_open() {

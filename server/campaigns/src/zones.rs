@@ -1,9 +1,11 @@
 //! The time zones that a telephone number may be in, by its country and, in North America, its area code.
 //!
 //! One zone stands for all that keep the same time. A prefix that is listed under several zones may be in any of them.
+//!
+//! `zones/generated.txt` has libphonenumber's data, and the tables here refine it.
 
 use jiff::tz::TimeZone;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::LazyLock;
 
 /// A zone and its area codes after +1.
@@ -56,11 +58,37 @@ Asia/Yangon 95; Asia/Bangkok 62 66 84 855 856 976; Asia/Shanghai 86; Asia/Singap
 Asia/Tokyo 62 81 82; Australia/Sydney 61 612 613 617; Australia/Brisbane 61 617; Australia/Adelaide 61 618; Australia/Darwin 61 618
 Australia/Perth 61 618; Pacific/Auckland 64; Pacific/Chatham 64330; Pacific/Auckland 64330; Pacific/Fiji 679";
 
+/// A zone and its prefixes after +, on each line below the first.
+const GENERATED: &str = include_str!("zones/generated.txt");
+
+/// What people in North America call a region, whose clocks change in summer, and the zones that may be meant.
+const ABBREVIATIONS: [(&str, &[&str]); 7] = [
+    ("est edt et eastern", &["America/New_York", "America/Jamaica"]),
+    ("cst cdt ct central", &["America/Chicago", "America/Regina"]),
+    ("mst mdt mt mountain", &["America/Denver", "America/Phoenix"]),
+    ("pst pdt pt pacific", &["America/Los_Angeles"]),
+    ("ast adt atlantic", &["America/Halifax", "America/Puerto_Rico"]),
+    ("akst akdt alaska", &["America/Anchorage"]),
+    ("hst hawaii", &["Pacific/Honolulu"]),
+];
+
 static BY_PREFIX: LazyLock<HashMap<String, Vec<&'static str>>> = LazyLock::new(|| {
     let mut all = HashMap::<_, Vec<_>>::new();
     for (start, table) in [("+1", NORTH_AMERICA), ("+", WORLD)] {
         for (zone, prefixes) in table.split(['\n', ';']).filter_map(|entry| entry.trim().split_once(' ')) {
             prefixes.split(' ').for_each(|prefix| all.entry(format!("{start}{prefix}")).or_default().push(zone));
+        }
+    }
+    let refined: HashSet<String> = all.keys().cloned().collect();
+    for (zone, codes) in GENERATED.lines().skip(1).filter_map(|line| line.split_once(' ')) {
+        // A whole country would get the zones of its remotest islands, and so lose hours.
+        for prefix in
+            codes.split(' ').map(|code| format!("+{code}")).filter(|prefix| prefix.len() == 5 || !refined.contains(prefix))
+        {
+            let zones = all.entry(prefix).or_default();
+            if !zones.contains(&zone) {
+                zones.push(zone);
+            }
         }
     }
     all
@@ -76,7 +104,27 @@ pub(super) fn of_number(number: &str) -> Option<&'static [&'static str]> {
     prefixes(number).find_map(|prefix| BY_PREFIX.get(prefix)).map(Vec::as_slice)
 }
 
+/// The name of the zone that a row means. An abbreviation needs the row's number: CST is also the time of China.
+pub(super) fn of_row(written: &str, addresses: &[String]) -> Option<String> {
+    let word = written.to_lowercase();
+    let number = |code: &str| addresses.iter().find(|address| address.starts_with(code));
+    if let Some((_, meant)) = ABBREVIATIONS.iter().find(|(words, _)| words.split(' ').any(|known| known == word))
+        && (word != "hst" || number("+1").is_some())
+    {
+        let own = of_number(number("+1")?)?;
+        return Some((*meant.iter().find(|zone| own.contains(zone)).unwrap_or(&meant[0])).to_owned());
+    }
+    let name = if matches!(&*word, "gmt" | "bst") && number("+44").is_some() { "Europe/London" } else { written };
+    TimeZone::get(name).ok()?.iana_name().map(str::to_owned)
+}
+
 pub(super) fn named(name: &str) -> Option<TimeZone> {
+    // The database has these two without summer time, which whoever writes them does not mean.
+    let name = match name.to_ascii_uppercase().as_str() {
+        "EST" => "America/New_York",
+        "MST" => "America/Denver",
+        _ => name,
+    };
     TimeZone::get(name).ok().filter(|zone| !zone.is_unknown())
 }
 
@@ -87,5 +135,21 @@ mod tests {
         for zone in super::BY_PREFIX.values().flatten() {
             assert!(super::named(zone).is_some(), "{zone}");
         }
+    }
+
+    #[test]
+    fn every_country_has_a_zone_and_new_area_codes_have_their_own() {
+        for plan in phonenumber::metadata::DATABASE.iter().filter(|plan| plan.id() != "001") {
+            assert!(super::of_number(&format!("+{}", plan.country_code())).is_some(), "{}", plan.id());
+        }
+        for (prefix, zone) in [("+1738", "America/Los_Angeles"), ("+1821", "America/New_York"), ("+86", "Asia/Shanghai")] {
+            assert_eq!(super::of_number(&format!("{prefix}5550100")), Some(&[zone][..]), "{prefix}");
+        }
+    }
+
+    #[test]
+    fn a_stored_est_has_summer_time() {
+        let july = "2027-07-16T01:30Z".parse::<jiff::Timestamp>().expect("a time");
+        assert_eq!(super::named("EST").expect("a zone").to_datetime(july).hour(), 21);
     }
 }

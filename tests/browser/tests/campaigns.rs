@@ -125,6 +125,17 @@ async fn a_spreadsheet_is_checked_sent_and_exported() {
     sees(browser, "#rows", "Customer 51").await;
     browser.press_when_ready("[data-page=previous]").await;
 
+    browser.press("#upload").await;
+    browser.keys("[name=file]", &shop.node.file("leads.csv", b"Email,Status\nc52@customer.example,DNCL\n")).await;
+    sees(browser, "#import-columns-values", "DNCL").await;
+    browser.keys("[data-value=DNCL]", "Leave").await;
+    browser.press_when_ready("#import-columns-values button").await;
+    sees(browser, "#import-counts", "Left out by the mapping: 1").await;
+    fill(browser, &[("mapping-name", "Dialler")]).await;
+    browser.press_when_ready("#mapping-save").await;
+    sees(browser, "[name=saved-mapping]", "Dialler").await;
+    browser.press("#upload-dialog button").await;
+
     browser.press_when_ready("#start").await;
     has(browser, "#finish b").await;
     browser.press("#start-now").await;

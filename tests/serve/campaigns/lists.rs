@@ -1,5 +1,8 @@
 //! Campaigns, their rows and the do-not-call list over the API, without a call.
 
+mod anywhere;
+mod mapping;
+
 use super::{Client, LINE, site_with};
 use crate::serve::configured::Site;
 use crate::serve::workplace::{ok, text};

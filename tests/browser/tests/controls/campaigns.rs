@@ -10,8 +10,7 @@ mod nightly {
     async fn form_rows_and_do_not_call_list() {
         let Some((shop, _provider)) = shop(false).await else { return };
         shop.load("console", shop.node.admin()).await;
-        let values =
-            json!({ "^country": "US", "^address(es)? ": "+12125550142", "^address_columns": "Phone", "^rules-zone ": "UTC" });
+        let values = json!({ "^country": "US", "^address(es)? ": "+12125550142", "^rules-zone ": "UTC" });
         let mut faults = Vec::new();
         for (page, expected) in [("new", "add-trigger"), ("do-not-call", "list-check")] {
             let route = format!("#/campaigns/{page}");
