@@ -3,7 +3,7 @@
 use super::address::{Channel, normalise};
 use super::data::{BYTES_MAX, Campaign, Data, ROWS_MAX, too_many_rows};
 use super::do_not_call::{HELD_MAX, Source};
-use super::error::{Error, ErrorKind, Result, Text, text};
+use super::error::{Error, ErrorKind, Language, Result, Text, text};
 use super::operation::Request;
 use super::row::{NewRow, Outcome, Row};
 use super::sheet::{Column, Found, Mapping, Reading, Sheet};
@@ -69,7 +69,7 @@ impl Import {
         request: &Request,
         mut reading: Reading,
         sent: Sent,
-        mut take: impl FnMut(NewRow) -> Result<Vec<Text>>,
+        mut take: impl FnMut(u64, NewRow) -> Result<Vec<Text>>,
     ) -> Result<Self> {
         let mut import = Self { dry_run: request.optional("dry_run")?.unwrap_or(false), ..Self::default() };
         let mut lines = 0;
@@ -87,7 +87,7 @@ impl Import {
             };
             let mut faults = Vec::new();
             match found {
-                Found::Row(row) => faults = take(row)?,
+                Found::Row(row) => faults = take(line, row)?,
                 Found::Fault(fault) => faults.push(fault),
                 Found::Warning(warning) => {
                     import.warning_count += 1;
@@ -111,6 +111,25 @@ impl Import {
             }
         }
         Ok(import)
+    }
+
+    /// A duplicate may have had an address that the earlier row lacks.
+    fn name_repeats(&mut self, campaign: &Campaign, lines: &[(u64, Vec<String>)], language: Language) {
+        if self.duplicates == 0 {
+            return;
+        }
+        let known: HashSet<&String> = campaign.rows().flat_map(|row| &row.addresses).collect();
+        let sheet = self.sheets.first().map(|sheet| sheet.name.clone()).filter(|name| !name.is_empty());
+        for (line, addresses) in lines {
+            for address in addresses.iter().filter(|address| !known.contains(*address)) {
+                self.warning_count += 1;
+                if self.warnings.len() < ERRORS_MAX {
+                    let en = format!("“{address}” was not taken, because another row has this key, customer or first address.");
+                    let message = text(en, format!("“{address}”未被采用，因为已有唯一键、客户编号或第一个地址相同的行。"));
+                    self.warnings.push(LineError { sheet: sheet.clone(), line: *line, message: message.get(language).to_owned() });
+                }
+            }
+        }
     }
 
     fn count(&mut self, is_new: bool) {
@@ -166,7 +185,8 @@ pub(super) async fn into_campaign(store: &Arc<Store>, request: Request, sent: Se
     let reading = Reading { channel: Some(channel), country: settings.country.clone(), ..reading(&request)? };
     let check = move |_: &Data| {
         let (mut rows, mut bytes, mut sample) = (Vec::<Row>::new(), 0, Vec::new());
-        let import = Import::read(&asked, reading, sent, |new| {
+        let mut lines = Vec::new();
+        let import = Import::read(&asked, reading, sent, |line, new| {
             let shown = (sample.len() < SAMPLE_ROWS).then(|| new.clone());
             let row = match new.checked(channel, settings.country.as_deref(), now) {
                 Ok(row) => row,
@@ -174,12 +194,14 @@ pub(super) async fn into_campaign(store: &Arc<Store>, request: Request, sent: Se
             };
             sample.extend(shown.map(|shown| NewRow { addresses: row.addresses.clone(), zone: row.zone.clone(), ..shown }));
             bytes += row.bytes();
+            lines.push((line, row.addresses.clone()));
             rows.push(row);
             if rows.len() > ROWS_MAX || bytes > BYTES_MAX { Err(too_many_rows()) } else { Ok(Vec::new()) }
         })?;
-        Ok((Import { sample, ..import }, rows))
+        Ok((Import { sample, ..import }, rows, lines))
     };
-    let (import, rows) = store.compute(request.tenant, check).await?;
+    let (import, rows, lines) = store.compute(request.tenant, check).await?;
+    let language = request.language;
     let add = move |import: &mut Import, data: &mut Data| {
         let sent = rows.len();
         let rows = without_repeats(data.campaign(id)?, rows);
@@ -204,6 +226,7 @@ pub(super) async fn into_campaign(store: &Arc<Store>, request: Request, sent: Se
         for number in rows.filter(has_refused).map(|row| row.number).collect::<Vec<_>>() {
             campaign.update(number, |row| row.finish(Outcome::NoConsent, now));
         }
+        import.name_repeats(campaign, &lines, language);
         import.withdrawn = pending - campaign.counts().pending as usize;
         Ok(())
     };
@@ -218,7 +241,7 @@ pub(super) async fn into_do_not_call(store: &Arc<Store>, request: Request, count
     let source = if matches!(sent, Sent::File(_)) { Source::Import } else { Source::Api };
     let check = move |_: &Data| {
         let mut addresses = Vec::new();
-        let import = Import::read(&asked, reading, sent, |row| {
+        let import = Import::read(&asked, reading, sent, |_, row| {
             let read = |written: &String| normalise(Channel::of_address(written), written, country.as_deref());
             let taken = row.addresses.iter().map(|written| read(written).map(|address| addresses.push(address)));
             let faults = taken.filter_map(Result::err).collect();

@@ -32,7 +32,7 @@ const EMPTY: [&str; 11] = ["", "-", "--", "—", "/", "n/a", "#n/a", "null", "no
 #[schema(as = CampaignImportSheet)]
 pub(super) struct Sheet {
     /// Empty for a plain file.
-    name: String,
+    pub(super) name: String,
     pub(super) is_read: bool,
     /// The first lines that were left out as titles, totals or comments.
     pub(super) skipped_lines: Vec<u64>,
