@@ -127,6 +127,10 @@ fn kinds(plan: &Metadata) -> impl Iterator<Item = &Descriptor> {
 }
 
 fn has_length(plans: &[&Metadata], national: &str) -> bool {
+    // Canada's service numbers of seven digits would admit every number that lacks its area code.
+    if plans.iter().any(|plan| plan.country_code() == 1) {
+        return national.len() == 10;
+    }
     plans.iter().flat_map(|plan| kinds(plan)).any(|kind| kind.possible_length().contains(&(national.len() as u16)))
 }
 
@@ -253,4 +257,14 @@ fn without_number_format(written: &str) -> Result<String, Fault> {
     let whole = unpadded.unwrap_or(written);
     let is_grouped = whole.split([',', '\'']).skip(1).all(|group| group.len() == 3) && whole.find([',', '\'']) <= Some(3);
     Ok(if is_grouped { whole.replace([',', '\''], "") } else { whole.to_owned() })
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_number_has_a_length_that_its_country_uses() {
+        let fits = |number: &str| super::check_length(number.to_owned(), number).is_ok();
+        assert_eq!(["+13125550155", "+442079460123", "+8613800138000"].map(fits), [true; 3]);
+        assert_eq!(["+15550154", "+13125550155204", "+44207946012345"].map(fits), [false; 3]);
+    }
 }

@@ -196,12 +196,13 @@ impl Reading {
     ) -> Result<()> {
         let Draft { row, mut faults, unmapped, is_left_out } = draft;
         let is_campaign = self.channel.is_some();
-        let is_used = |column: &&Column| {
-            column.is(Use::Address) || column.is_declared || is_campaign && (column.is(Use::Key) || column.is(Use::Customer))
-        };
-        let cells =
-            progress.columns.iter().filter(is_used).filter(|_| !row.addresses.is_empty()).filter_map(|column| cell(column.at));
-        let used: BTreeSet<String> = cells.flat_map(fields).collect();
+        let used_columns = progress.columns.iter().filter(|column| column.is(Use::Address) || column.is_declared);
+        let mut used: BTreeSet<String> = used_columns.filter_map(|column| cell(column.at)).flat_map(fields).collect();
+        // Of several columns of ids, a row keeps one.
+        used.extend(row.key.iter().chain(&row.customer).flat_map(|id| fields(id)));
+        if row.addresses.is_empty() {
+            used.clear();
+        }
         // A refusal counts despite faults in other cells, because it also ends rows that were added earlier.
         let is_refusal = row.consent_refused && !row.addresses.is_empty();
         let is_named = is_campaign && !is_refusal && (is_left_out || !faults.is_empty());
