@@ -130,6 +130,7 @@ pub enum OptOutBy {
 /// The records of campaigns, from any node. A change is durable when it resolves, and may be repeated.
 pub trait CampaignRecords: Send + Sync {
     /// Puts an address on the tenant's do-not-call list. `attempt` is the conversation of the attempt that led to it, if known.
+    /// If it is busy, this node has the opt-out on its disk and stores it later.
     fn opt_out(
         &self,
         tenant: TenantId,
@@ -146,7 +147,14 @@ pub trait CampaignRecords: Send + Sync {
     fn is_blocked(&self, tenant: TenantId, address: String) -> BoxFuture<Result<bool, PortError>>;
 
     /// A bounce or a delivery report says that an attempt's message did not arrive. `is_invalid` if the address is at fault.
-    fn undelivered(&self, tenant: TenantId, attempt: ConversationId, is_invalid: bool) -> BoxFuture<Result<(), PortError>>;
+    /// `cause` has the code or the status, and is the same for like reports.
+    fn undelivered(
+        &self,
+        tenant: TenantId,
+        attempt: ConversationId,
+        is_invalid: bool,
+        cause: String,
+    ) -> BoxFuture<Result<(), PortError>>;
 
     /// Notes in an attempt that some of the customer's speech could not be transcribed. It is busy until the attempt is stored.
     fn untranscribed(&self, tenant: TenantId, attempt: ConversationId) -> BoxFuture<Result<(), PortError>>;

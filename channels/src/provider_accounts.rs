@@ -10,7 +10,7 @@ use crate::gauges::Gauge;
 use crate::kit::receipts::Receipts;
 use crate::kit::{self, KitAccount, KitConfig, Sending};
 use crate::markdown::Markup;
-use crate::outbound::{Dispatched, NotStarted, OutboundAttempt, Outreach};
+use crate::outbound::{Dispatched, NotStarted, OptOutBy, OutboundAttempt, Outreach};
 use crate::provider::campaign::{CampaignSender, Campaigns, CurrentCampaigns};
 use crate::provider::replaceable::Replaceable;
 use crate::provider::{self, Account, BUSY_PAUSE, Handle, Outward, Peers, Ports, Provider};
@@ -48,6 +48,11 @@ impl ProviderConfig {
     /// An official account.
     pub fn wechat(config: OfficialConfig, egress: Egress) -> Self {
         Self { kind: Kind::Official(config, AccountKind::OfficialAccount), egress }
+    }
+
+    /// The addresses that opt out in an authentic callback to a profile account. It works on any node, without a leader.
+    pub fn opt_outs(&self, request: &kit::Request<'_>) -> Vec<(String, OptOutBy)> {
+        if let Kind::Profile(config) = &self.kind { config.opt_outs(request) } else { Vec::new() }
     }
 
     /// A mini-program.

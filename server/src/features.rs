@@ -58,6 +58,7 @@ pub(crate) struct Connections {
 }
 
 features!(|context, extras| {
+    let directory = extras.node.upgrade().and_then(|node| node.directory());
     add tools: Tools = Tools::new(context);
     add voice_messages: VoiceMessages = Arc::default();
     add forms: FormStarter = FormStarter::new(extras.agents, NodeServices::new(context, &tools, &voice_messages));
@@ -67,7 +68,7 @@ features!(|context, extras| {
     add traces: SipTraces = Arc::new(SipTraces(extras.node));
     add workforce: Workforce = Workforce::new(context);
     let sources = Sources::new(context.history.clone(), workforce);
-    add campaigns: Campaigns = Campaigns::new(context, look_ahead(&sources));
+    add campaigns: Campaigns = Campaigns::new(context, look_ahead(&sources), directory);
     => Connections {
         ai_services: NodeServices::new(context, &tools, &voice_messages),
         forecaster: forecaster(sources, campaigns.running()),

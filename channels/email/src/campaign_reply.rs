@@ -25,6 +25,13 @@ impl Thread {
     }
 }
 
+/// The status code in a delivery report (RFC 3464, 2.3.4).
+fn status(report: &str) -> Option<&str> {
+    let (_, value) =
+        report.lines().filter_map(|line| line.split_once(':')).find(|(name, _)| name.eq_ignore_ascii_case("status"))?;
+    value.trim_start().split(|c: char| !c.is_ascii_digit() && c != '.').next().filter(|code| (5..=9).contains(&code.len()))
+}
+
 impl Mailbox {
     pub(crate) fn recipients(&self) -> Result<Recipients, PortError> {
         let (ingress, node) = (Arc::clone(&self.host.ports.ingress), self.host.node.clone().ok_or(PortError::Unknown)?);
@@ -43,7 +50,8 @@ impl Mailbox {
             return Ok(false);
         }
         if let Some((_, why)) = failures(message).first() {
-            self.recipients()?.undelivered(thread.conversation, *why == Undelivered::Recipient).await?;
+            let cause = format!("The message bounced with status {}", status(&message.text).unwrap_or("unknown"));
+            self.recipients()?.undelivered(thread.conversation, *why == Undelivered::Recipient, cause).await?;
             self.count_inbound("bounced");
         }
         if has_null_sender || matches!(message.automatic, Some(Automatic::Reply | Automatic::Report)) {

@@ -143,7 +143,7 @@ impl Recipients {
     ///
     /// # Errors
     /// It is not durable.
-    pub async fn undelivered(&self, attempt: ConversationId, is_invalid: bool) -> Result<(), PortError> {
-        self.records()?.undelivered(self.tenant, attempt, is_invalid).await
+    pub async fn undelivered(&self, attempt: ConversationId, is_invalid: bool, cause: String) -> Result<(), PortError> {
+        self.records()?.undelivered(self.tenant, attempt, is_invalid, cause).await
     }
 }

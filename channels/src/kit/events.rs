@@ -83,7 +83,12 @@ fn report(profile: &Profile, rule: &EventRule, id: &str, code: Option<&String>, 
         Act::Undelivered if is_among(&rules.opted_out) => Some(ReportKind::OptedOut(OptOutBy::Provider)),
         Act::Undelivered => {
             let attempt = receipts::attempt_of(&first_text(&rule.receipt, scope)?)?;
-            Some(ReportKind::Undelivered { attempt, is_invalid: is_among(&rules.invalid) })
+            let cause = format!(
+                "{} (code {})",
+                crate::provider::campaign::UNDELIVERED,
+                crate::problem::clip(code.map_or("none", String::as_str))
+            );
+            Some(ReportKind::Undelivered { attempt, is_invalid: is_among(&rules.invalid), cause })
         }
         Act::Says if !rules.opted_out_when.is_empty() && holds(&rules.opted_out_when, scope) => {
             Some(ReportKind::OptedOut(OptOutBy::Provider))

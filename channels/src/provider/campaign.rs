@@ -5,24 +5,22 @@
 use super::event::{Event, Said};
 use super::{Callback, Peers, label};
 use crate::bucket::Bucket;
-use crate::campaign_message::content::MessageContent;
+use crate::campaign_message::content::{MessageContent, MessageKind};
 use crate::campaign_message::keyword::Keyword;
 use crate::campaign_message::recipients::{Recipients, SentNote, campaign_share};
 use crate::outbound::{Dispatched, NotStarted, OptOutBy, OutboundAttempt};
 use parking_lot::Mutex;
-use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::output::Item;
 use tidegate_model::port::{BoxFuture, PortError, TranscriptItem};
 use tidegate_model::{ConversationId, CustomerId, Timestamp};
 use tokio::sync::RwLock;
-use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio::time::{Instant, timeout, timeout_at};
 
-/// How many opt-outs of an account can wait for the store.
-const WAITING_MAX: usize = 10_000;
 /// How long a report waits for the note of a message that it has overtaken.
 const NOTE_WITHIN: Duration = Duration::from_secs(2);
+pub(crate) const UNDELIVERED: &str = "The provider could not deliver the message";
 const PAGE: usize = 64;
 
 /// A provider that takes campaigns' messages.
@@ -70,6 +68,7 @@ pub(crate) enum ReportKind {
     Undelivered {
         attempt: ConversationId,
         is_invalid: bool,
+        cause: String,
     },
     /// The message with this id of the provider's has failed.
     Failed {
@@ -87,8 +86,6 @@ pub(crate) struct Campaigns {
     started: Instant,
     /// Held for reading from a send to its note.
     sending: RwLock<()>,
-    /// The addresses whose opt-outs are being tried again.
-    waiting: Mutex<HashSet<String>>,
 }
 
 /// What a conversation holds for campaigns.
@@ -104,14 +101,7 @@ impl Campaigns {
     pub(crate) fn new(sender: Arc<dyn CampaignSender>, recipients: Recipients, per_second: u32) -> Self {
         // The burst and a second's share together stay within the provider's rate.
         let share = Bucket::new(campaign_share(per_second), (per_second / 5).max(1), Timestamp(0));
-        Self {
-            sender,
-            recipients,
-            share: Mutex::new(share),
-            started: Instant::now(),
-            sending: RwLock::default(),
-            waiting: Mutex::default(),
-        }
+        Self { sender, recipients, share: Mutex::new(share), started: Instant::now(), sending: RwLock::default() }
     }
 
     pub(crate) fn prepare(&self, attempt: &OutboundAttempt) -> Result<CustomerId, NotStarted> {
@@ -153,7 +143,7 @@ impl Campaigns {
         let mut reports: Vec<_> = self.sender.reports(call).into_iter().map(|report| (report, None)).collect();
         for event in events.iter() {
             let Said::Text(text) = &event.said else { continue };
-            let Some(keyword) = text.split(label::QUOTE).next().and_then(|own| Keyword::of(own, self.recipients.kind)) else {
+            let Some(keyword) = keyword_of(text, self.recipients.kind) else {
                 continue;
             };
             let Some(address) = peers.address(event.conversation).and_then(|logged| self.sender.row_address(&logged)) else {
@@ -179,34 +169,9 @@ impl Campaigns {
 
     /// Whether the last message to the customer was a campaign's.
     async fn record(self: Arc<Self>, report: Report) -> Result<bool, PortError> {
-        let is_temporary =
-            |result: &Result<bool, PortError>| matches!(result, Err(PortError::Busy { .. } | PortError::AskAgain { .. }));
-        let mut result = self.try_record(&report).await;
-        // Twilio does not repeat a callback, so an opt-out is tried for as long as it takes.
-        if is_temporary(&result) && matches!(report.kind, ReportKind::OptedOut(_)) && self.begin_waiting(&report.address) {
-            tracing::warn!("an opt-out is not stored yet; keep this node running until the cluster has a leader");
-            while is_temporary(&result) {
-                sleep(Duration::from_secs(1)).await;
-                result = self.try_record(&report).await;
-            }
-            self.waiting.lock().remove(&report.address);
-        }
-        result
-    }
-
-    /// False if the address waits already, or there is no room.
-    fn begin_waiting(&self, address: &str) -> bool {
-        let mut waiting = self.waiting.lock();
-        if waiting.len() >= WAITING_MAX {
-            tracing::error!("too many opt-outs wait for the store; this one is lost unless the provider repeats it");
-            return false;
-        }
-        waiting.insert(address.to_owned())
-    }
-
-    async fn try_record(&self, Report { address, kind }: &Report) -> Result<bool, PortError> {
-        if let ReportKind::Undelivered { attempt, is_invalid } = kind {
-            return self.recipients.undelivered(*attempt, *is_invalid).await.map(|()| false);
+        let Report { address, kind } = &report;
+        if let ReportKind::Undelivered { attempt, is_invalid, cause } = kind {
+            return self.recipients.undelivered(*attempt, *is_invalid, cause.clone()).await.map(|()| false);
         }
         drop(timeout(NOTE_WITHIN, self.sending.write()).await);
         let history = self.history(self.sender.thread(address)).await;
@@ -214,23 +179,26 @@ impl Campaigns {
             if let Some(attempt) =
                 history?.notes.iter().find(|note| note.sent_id.as_ref() == Some(sent_id)).and_then(SentNote::attempt)
             {
-                self.recipients.undelivered(attempt, false).await?;
+                self.recipients.undelivered(attempt, false, UNDELIVERED.to_owned()).await?;
             }
             return Ok(false);
         }
         // An opt-out counts even if the conversation cannot be read.
         let History { notes, is_unanswered, .. } = history.unwrap_or_default();
+        let mut stored = Ok(is_unanswered);
         // WhatsApp writes some countries' numbers in another way than the list does.
         for address in notes.last().map(|note| &note.to).filter(|to| *to != address).into_iter().chain([address]) {
             match kind {
                 ReportKind::OptedOut(by) => {
-                    self.recipients.opt_out(address.clone(), *by, notes.last().and_then(SentNote::attempt)).await?
+                    // Each address must at least reach this node's disk.
+                    let result = self.recipients.opt_out(address.clone(), *by, notes.last().and_then(SentNote::attempt)).await;
+                    stored = result.and(stored);
                 }
                 ReportKind::OptedIn { id } => self.recipients.opt_in(address.clone(), id.clone()).await?,
                 ReportKind::Undelivered { .. } | ReportKind::Failed { .. } => {}
             }
         }
-        Ok(is_unanswered)
+        stored
     }
 
     async fn history(&self, thread: ConversationId) -> Result<History, PortError> {
@@ -245,6 +213,11 @@ impl Campaigns {
             after = last.n;
         }
     }
+}
+
+/// The keyword that a message is, apart from what it quotes.
+pub(crate) fn keyword_of(text: &str, kind: MessageKind) -> Option<Keyword> {
+    Keyword::of(text.split(label::QUOTE).next()?, kind)
 }
 
 impl History {

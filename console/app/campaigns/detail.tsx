@@ -49,7 +49,7 @@ export function Detail({ id }: { id: string }): VNode {
         )}
       </header>
       <Failure error={action.error ?? error} />
-      <Progress campaign={campaign} />
+      <Progress campaign={campaign} changed={reload} />
       {mayManage() && <Rows campaign={campaign} changed={reload} />}
       {(dialog === "start" || dialog === "forecast") && <ForecastDialog campaign={campaign} catalog={catalog} start={dialog === "start" ? command("start") : undefined} close={close} />}
       {dialog === "stop" && <Confirm title={t("stop-title", { name })} action={t("stop")} onConfirm={command("stop")} onClose={close}><p>{t("stop-text")}</p></Confirm>}

@@ -8,6 +8,7 @@ import { Badge, Notice } from "../ui/feedback";
 import { Card, type Column, Table, Tile, Tiles } from "../ui/layout";
 import { type Campaign, isCall } from "./api";
 import { t, word } from "./messages";
+import { canReopen, Reopen, reopenLabel } from "./reopen";
 
 const TONES = { draft: "plain", running: "good", paused: "warn", stopped: "plain", finished: "accent" } as const;
 
@@ -30,7 +31,7 @@ function Abandonment({ live }: { live: Campaign["live"] }): VNode {
   );
 }
 
-export function Progress({ campaign }: { campaign: Campaign }): VNode {
+export function Progress({ campaign, changed }: { campaign: Campaign; changed(): Promise<void> }): VNode {
   const { counts, live, problem, settings: { mode = "" } } = campaign;
   const { idle } = live;
   const results = Object.keys({ ...counts.results, ...counts.attempt_results });
@@ -39,6 +40,9 @@ export function Progress({ campaign }: { campaign: Campaign }): VNode {
     { label: t("finished-rows"), number: true, cell: (result) => count(counts.results[result] ?? 0) },
     { label: t("attempts"), number: true, cell: (result) => count(counts.attempt_results[result] ?? 0) },
   ];
+  if (results.some((result) => canReopen(campaign, result))) {
+    columns.push({ label: reopenLabel(), number: true, cell: (result) => canReopen(campaign, result) && <Reopen key={result} campaign={campaign} result={result} changed={changed} /> });
+  }
   return (
     <>
       {problem && <Notice tone="bad">{visible(problem)}</Notice>}

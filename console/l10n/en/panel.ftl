@@ -71,3 +71,12 @@ history-none = Nothing found.
 history-more = Show more
 reopen = Reopen
 verified-id = Verified ID: { $id }
+
+campaigns = Campaigns
+campaigns-name = Campaign
+campaigns-attempts = Attempts
+campaigns-close = Close row
+campaigns-close-text = “{ $name }” will not contact this customer again. Other campaigns still may.
+campaigns-opt-out = Do not contact again
+campaigns-opt-out-text = No campaign will contact { $addresses } again. Only an administrator can undo this.
+campaigns-opted-out = On the do-not-call list

@@ -71,3 +71,12 @@ history-none = 没有结果。
 history-more = 显示更多
 reopen = 重新打开
 verified-id = 已验证的编号：{ $id }
+
+campaigns = 外呼任务
+campaigns-name = 任务
+campaigns-attempts = 尝试次数
+campaigns-close = 结束此行
+campaigns-close-text = “{ $name }”不会再联系此客户，其他外呼任务不受影响。
+campaigns-opt-out = 不再联系
+campaigns-opt-out-text = 所有外呼任务都不会再联系 { $addresses }。只有管理员可以撤销。
+campaigns-opted-out = 已加入免打扰名单

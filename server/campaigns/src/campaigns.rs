@@ -11,6 +11,7 @@ use crate::runner::{self, Runner};
 use crate::store::Store;
 use crate::{do_not_call, removal};
 use serde_json::Value;
+use std::path::PathBuf;
 use std::sync::{Arc, Weak};
 use tidegate_channels::internal::CampaignRecords;
 use tidegate_channels::provider;
@@ -32,8 +33,8 @@ pub struct Campaigns {
 }
 
 impl Campaigns {
-    /// Call it within the runtime.
-    pub fn new(context: &Context, look_ahead: LookAhead) -> Arc<Self> {
+    /// Call it within the runtime. `directory` is the data directory of a running node.
+    pub fn new(context: &Context, look_ahead: LookAhead, directory: Option<PathBuf>) -> Arc<Self> {
         let store = Store::new(context);
         let leader = Calls(Arc::clone(&context.leader));
         let accounts = Arc::new(Accounts::default());
@@ -42,6 +43,7 @@ impl Campaigns {
         let runner = Runner::new(runner::Parts {
             store: store.clone(),
             leader: leader.clone(),
+            spool: runner::Spool::open(directory, &context.secret, leader.clone()),
             accounts: accounts.clone(),
             cells: cells.clone(),
             senders: Arc::clone(&context.senders),
@@ -103,7 +105,7 @@ impl Feature for Campaigns {
         let state = (Arc::clone(&self.routes.runner), context.caught_up.clone(), context.monitor.clone());
         let run = Job::new("campaigns", state, |(runner, mut caught_up, monitor)| async move {
             if caught_up.wait_for(|is_so| *is_so).await.is_ok() {
-                runner.run(JobRunner::new(&monitor)).await;
+                tokio::join!(runner.deliver_opt_outs(), Arc::clone(&runner).run(JobRunner::new(&monitor)));
             }
         });
         let state = (Arc::clone(&self.lists), context.caught_up.clone(), Arc::clone(&context.retention_clock));

@@ -78,6 +78,9 @@ pub(crate) struct Campaign {
     pub(crate) events_after: Option<EventNo>,
     /// The node's epoch at its last start. A restore begins another.
     pub(crate) epoch: u64,
+    /// The cause in the run of delivery reports that has paused it, until it runs again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) paused_for: Option<String>,
     counts: Counts,
     bytes: usize,
     #[serde(skip)]
@@ -166,7 +169,26 @@ impl Data {
 
     pub(crate) fn unlist(&mut self, address: &str) {
         self.do_not_call.remove(address);
+        self.unsuppress(address);
     }
+
+    /// Whether mail to it has bounced for good.
+    pub(crate) fn is_suppressed(&self, address: &str) -> bool {
+        matches!(self.do_not_call.entry(&bounce_key(address)), Ok(Some(_)))
+    }
+
+    pub(crate) fn suppress(&mut self, address: &str, now_ms: u64) -> Result<()> {
+        self.do_not_call.add(&bounce_key(address), Source::OptOut, now_ms).map(drop)
+    }
+
+    pub(crate) fn unsuppress(&mut self, address: &str) {
+        self.do_not_call.remove(&bounce_key(address));
+    }
+}
+
+/// A bounce is nobody's wish, so it has an entry apart from its address. Taking it back can then undo no opt-out.
+fn bounce_key(address: &str) -> String {
+    format!("bounced {address}")
 }
 
 impl Counts {
@@ -264,10 +286,15 @@ impl Campaign {
         };
         let numbers = rows.into_iter().zip(is_new).map(|(row, is_new)| is_new.then(|| put(row))).collect();
         self.withdraw_consent(&refusals);
+        self.unfinish();
+        Ok(numbers)
+    }
+
+    /// Pauses a finished campaign that has rows again.
+    pub(crate) fn unfinish(&mut self) {
         if self.state == State::Finished && self.counts.pending > 0 {
             (self.state, self.ended_at) = (State::Paused, None);
         }
-        Ok(numbers)
     }
 
     fn withdraw_consent(&mut self, refusals: &[Row]) {

@@ -19,7 +19,19 @@ pub(crate) struct Calls(pub(crate) Arc<Leader>);
 impl Calls {
     /// The route may run more than once.
     pub(crate) async fn call<R: DeserializeOwned>(&self, tenant: TenantId, name: &str, body: &impl Serialize) -> Result<R> {
-        let request = Request::new(name, tenant, serde_json::to_vec(body).map_err(Error::internal)?);
+        self.call_with(tenant, name, &[], body).await
+    }
+
+    /// With parameters, which a leader of an earlier release ignores.
+    pub(crate) async fn call_with<R: DeserializeOwned>(
+        &self,
+        tenant: TenantId,
+        name: &str,
+        query: &[(&str, &str)],
+        body: &impl Serialize,
+    ) -> Result<R> {
+        let mut request = Request::new(name, tenant, serde_json::to_vec(body).map_err(Error::internal)?);
+        request.query = query.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
         let began = Instant::now();
         loop {
             let problem = match self.0.call(request.clone(), Resend::OnFailure).await {

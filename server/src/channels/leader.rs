@@ -18,6 +18,7 @@ use anyhow::Context;
 use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::extract::{Path as UrlPath, Request, State};
+use axum::http::request::Parts;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
@@ -29,7 +30,8 @@ use std::path::Path;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_channels::channel::{Channel, Host, Running, RunsOn, Terms};
-use tidegate_channels::internal::{answer_file_link, is_file_link};
+use tidegate_channels::internal::{ProviderConfig, answer_file_link, is_file_link};
+use tidegate_channels::kit;
 use tidegate_channels::provider::{Account, BUSY_PAUSE};
 use tidegate_email::Email;
 use tidegate_email::internal::send_account_mail;
@@ -323,6 +325,19 @@ impl Shared {
         own.find(|one| one.account.name == name).map(|one| one.public_id().to_owned())
     }
 
+    /// Takes the opt-outs out of a callback that finds no leader, since its provider may not repeat it.
+    fn keep_opt_outs(&self, key: OutboxKey, head: &Parts, body: &[u8]) {
+        let Some(records) = self.host.node.as_ref().and_then(|node| node.campaigns()) else { return };
+        let own = self.accounts(&[key.tenant]).0.into_iter().find(|one| one.account.account == key.account);
+        let Some(config) = own.as_ref().and_then(|own| own.config.downcast_ref::<ProviderConfig>()) else { return };
+        let query = head.uri.query().unwrap_or_default();
+        let request =
+            kit::Request { method: head.method.as_str(), query, headers: &head.headers, body, now_s: (self.host.ports.clock)() };
+        for (address, by) in config.opt_outs(&request) {
+            tokio::spawn(records.opt_out(key.tenant, address, by, None));
+        }
+    }
+
     fn known(&self, name: &str) -> Option<(OutboxKey, Terms)> {
         self.wanted.read().senders.get(name).copied()
     }
@@ -545,10 +560,14 @@ async fn callback(
     };
     let headers = head.headers.iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect();
     let passed = Passed { line: (head.method.to_string(), head.uri.to_string()), headers, body };
+    let mut keep_opt_outs = Some(|| all[0].shared.keep_opt_outs(key, &head, &passed.body));
     // For as long as its provider waits.
     loop {
         if let Some(answer) = all[cells.place_of(key.tenant)].answered(&passed, until).await {
             return answer;
+        }
+        if let Some(keep) = keep_opt_outs.take() {
+            keep();
         }
         // The account has gone if its tenant has moved to another shard, where the callback is then repeated.
         if Instant::now() + PAUSE >= until || all[0].shared.known(&name).is_none() {

@@ -4,6 +4,7 @@ mod conventions;
 mod golden;
 mod lists;
 mod recovery;
+mod refusals;
 mod restore;
 mod rules;
 mod stored;

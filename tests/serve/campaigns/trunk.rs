@@ -101,7 +101,7 @@ pub(super) fn centre() -> (Trunk, Site, Node, Client) {
     (trunk, site, node, api)
 }
 
-pub(super) fn number(row: usize) -> String {
+pub(crate) fn number(row: usize) -> String {
     format!("+1212555{}", 1_000 + row)
 }
 
@@ -126,7 +126,7 @@ pub(crate) fn start(api: &Client, settings: Value, rows: Value) -> String {
 
 /// Waits until nothing is in progress for this reason.
 #[track_caller]
-pub(super) fn idles(api: &Client, campaign: &str, reason: &str) -> Value {
+pub(crate) fn idles(api: &Client, campaign: &str, reason: &str) -> Value {
     api.until(campaign, |it| it["live"]["idle"]["reason"] == reason && it["live"]["in_progress"] == 0)
 }
 
@@ -148,18 +148,18 @@ pub(super) fn post(api: &Client, path: &str, body: Value) -> Value {
 
 /// A command of seat 1.
 #[track_caller]
-pub(super) fn agent(api: &Client, command: Value) {
+pub(crate) fn agent(api: &Client, command: Value) {
     post(api, "seats/1/commands", command);
 }
 
-pub(super) fn sign_in(api: &Client) {
+pub(crate) fn sign_in(api: &Client) {
     agent(api, json!({ "act": "sign_in" }));
     agent(api, json!({ "act": "ready" }));
 }
 
 /// Seat 1 accepts its next offer. Gives the claim.
 #[track_caller]
-pub(super) fn accept(api: &Client) -> Value {
+pub(crate) fn accept(api: &Client) -> Value {
     let offer = api.until("seats/1", |it| it["offers"][0].is_object())["offers"][0].take();
     agent(api, json!({ "act": "accept", "offer": offer["offer"] }));
     api.get("seats/1")["claims"][0].take()

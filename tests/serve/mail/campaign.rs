@@ -91,6 +91,7 @@ fn mock_server(more: &str) -> (String, Arc<Mutex<Vec<String>>>) {
                     "DATA" => say("354 go on"),
                     _ if line.contains("<throttled@") && !seen.contains(&line) => say("451 4.7.1 rate limit"),
                     _ if line.contains("<unknown@") => say("550 no such user"),
+                    _ if line.contains("<gone@") => say("550 5.1.1 no such user"),
                     _ if line.contains("<full@") => say("452 4.2.2 mailbox full"),
                     _ => say("250 ok"),
                 }
@@ -100,6 +101,48 @@ fn mock_server(more: &str) -> (String, Arc<Mutex<Vec<String>>>) {
         }
     });
     (super::local(&format!("{more}\n{PUBLIC_URL}")).replace("send.directory = 'sent'", &server), lines)
+}
+
+#[test]
+fn a_hard_bounce_suppresses_its_address_and_a_reply_holds_it() {
+    let (mailbox, lines) = mock_server("");
+    let shop = Shop::open(&mailbox);
+    let admin = Admin(&shop.node, Site::ADMIN);
+    let to = ["late", "overfull", "replies", "gone"].map(|name| format!("{name}@customer.example"));
+    let rows = to.each_ref().map(|to| (to.as_str(), "C"));
+    let first = admin.start(MAILBOX, &message(), &rows);
+    admin.await_results(&first, &["sent", "sent", "sent", "invalid"]);
+    let id_of = |to: &str| {
+        let lines = lines.lock().expect("not poisoned");
+        let own = lines.iter().skip_while(|line| **line != format!("RCPT TO:<{to}>")).cloned().collect::<Vec<_>>().join("\n");
+        super::field(&own, "Message-ID").to_owned()
+    };
+    for (to, status) in [(&to[0], "5.1.1"), (&to[1], "5.2.2")] {
+        let parts = format!(
+            "--b\n\nNot delivered.\n--b\nContent-Type: message/delivery-status\n\nReporting-MTA: dns; mx.customer.example\n\n\
+             Final-Recipient: rfc822; {to}\nAction: failed\nStatus: {status}\n\
+             --b\nContent-Type: text/rfc822-headers\n\nMessage-ID: {}\n--b--",
+            id_of(to)
+        );
+        shop.post(&super::letter(
+            "MAILER-DAEMON@customer.example",
+            status,
+            &["Content-Type: multipart/report; boundary=b"],
+            &parts,
+        ));
+    }
+    shop.post(&super::letter(&to[2], "reply", &[&format!("In-Reply-To: {}", id_of(&to[2]))], "Please take me off your list"));
+    admin.await_results(&first, &["invalid", "invalid", "sent", "invalid"]);
+    let second = admin.start(MAILBOX, &message(), &rows);
+    eventually("the hold", || {
+        let now = admin.ok("GET", &second, &Value::Null);
+        (now["counts"]["results"] == json!({"sent": 1, "invalid": 2}) && now["live"]["idle"]["reason"] == "address_busy")
+            .then_some(())
+    });
+    let sent = |to: &String| lines.lock().expect("not poisoned").iter().filter(|line| **line == format!("RCPT TO:<{to}>")).count();
+    assert_eq!(to.each_ref().map(sent), [1, 2, 1, 1]);
+    assert_eq!(admin.ask("POST", "do-not-call/remove", &json!({ "address": to[0] })).status, 204);
+    admin.await_results(&admin.start(MAILBOX, &message(), &rows[..1]), &["sent"]);
 }
 
 #[test]

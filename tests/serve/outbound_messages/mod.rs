@@ -3,6 +3,7 @@
 mod campaigns;
 mod every_channel;
 mod files;
+mod holds;
 mod identities;
 mod mock;
 

@@ -1,14 +1,15 @@
 //! A campaign's messages from a profile account, as its `[send.campaign]` describes them.
 
-use super::{Address, Inner, KitAccount};
+use super::{Address, Inner, KitAccount, KitConfig};
 use crate::campaign_message::content::{MessageContent, MessageKind};
+use crate::campaign_message::keyword::Keyword;
 use crate::kit::profile::{CampaignRules, Means};
 use crate::kit::receipts;
 use crate::kit::request::Request;
 use crate::kit::send::{Judged, Outcome, Outgoing};
-use crate::outbound::{Dispatched, NotStarted, OutboundAttempt};
+use crate::outbound::{Dispatched, NotStarted, OptOutBy, OutboundAttempt};
 use crate::provider::Callback;
-use crate::provider::campaign::{CampaignSender, Report, Submitted};
+use crate::provider::campaign::{CampaignSender, Report, ReportKind, Submitted, keyword_of};
 use crate::provider::event::conversation;
 use crate::provider::health::Operation;
 use crate::provider::http::{Answered, NoAnswer};
@@ -24,6 +25,25 @@ impl KitAccount {
     /// What campaigns send through it, if they can.
     pub(crate) fn message_kind(&self) -> Option<MessageKind> {
         Some(self.inner.campaign_rules()?.kind)
+    }
+}
+
+impl KitConfig {
+    /// The opt-outs in a callback, if it is authentic. The account need not run.
+    pub(crate) fn opt_outs(&self, request: &Request<'_>) -> Vec<(String, OptOutBy)> {
+        let rules = self.machine.profile().sending().and_then(|sending| sending.campaign.as_ref());
+        let Some((rules, reading)) = rules.zip(self.machine.read(request).ok()) else { return Vec::new() };
+        let reported = reading.reports.iter().filter_map(|(customer, kind)| match kind {
+            ReportKind::OptedOut(by) => Some((number(customer)?, *by)),
+            _ => None,
+        });
+        let written = reading.entries.iter().filter_map(|entry| match &entry.event.said {
+            crate::kit::Said::Text(text) if keyword_of(text, rules.kind)? != Keyword::Start => {
+                Some((number(&entry.event.customer)?, OptOutBy::Word))
+            }
+            _ => None,
+        });
+        reported.chain(written).collect()
     }
 }
 
@@ -46,8 +66,13 @@ impl CampaignSender for KitAccount {
     fn reports(&self, call: &Callback<'_>) -> Vec<Report> {
         let Callback { method, query, headers, body, now_s, .. } = *call;
         let reading = self.inner.machine.read(&Request { method: method.as_str(), query, headers, body, now_s });
-        let reports = reading.into_iter().flat_map(|reading| reading.reports);
-        reports.filter_map(|(customer, kind)| Some(Report { address: number(&customer)?, kind })).collect()
+        let reports = reading.map(|reading| reading.reports).unwrap_or_default();
+        for (_, kind) in &reports {
+            if let ReportKind::Undelivered { cause, .. } = kind {
+                self.inner.health.note(cause);
+            }
+        }
+        reports.into_iter().filter_map(|(customer, kind)| Some(Report { address: number(&customer)?, kind })).collect()
     }
 }
 

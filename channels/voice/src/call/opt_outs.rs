@@ -140,13 +140,13 @@ impl OptOuts {
         self.state.lock().has_missed_speech = true;
     }
 
-    /// Tries for as long as it takes. These tasks cannot pile up, because nobody is dialled while the store is away.
+    /// Without a leader, the opt-out waits on this node's disk.
     pub(super) fn store(&self, by: OptOutBy) {
         self.storing.call_once(|| {
             let (health, log, address) = (Arc::clone(&self.line.health), self.log.clone(), self.address.clone());
             self.runtime.spawn(async move {
-                while let Err(PortError::Busy { .. } | PortError::AskAgain { .. }) = log.opt_out(&address, by).await {
-                    health.note("an opt-out is not stored yet; keep this node running until the cluster has a leader");
+                if log.opt_out(&address, by).await.is_err() {
+                    health.note("an opt-out waits on this node until the cluster has a leader");
                 }
             });
         });

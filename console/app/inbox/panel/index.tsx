@@ -16,6 +16,7 @@ import type { Chat } from "../state/chat";
 import { agentName } from "../state/people";
 import { closeDialog } from "../state/screen";
 import { about, hasClaim, knownName, nameOf, profileOf, queueName } from "../state/store";
+import { Campaigns } from "./campaigns";
 import { Documents } from "./documents";
 import { Earlier } from "./earlier";
 import { MergeCustomer } from "./merge";
@@ -123,6 +124,7 @@ export function CustomerPanel({ chat }: { chat: Chat }): VNode {
       {known?.customer && <Record customer={known.customer} />}
       <Profile chat={chat} />
       <Task chat={chat} />
+      {hasClaim(chat) && !chat.role.value && !chat.isCampaignCall.value && <Campaigns chat={chat} />}
       <Documents chat={chat} />
       <Tags chat={chat} isEditable={hasClaim(chat) || isKeptByMe(chat)} />
       <Details chat={chat} />

@@ -22,6 +22,7 @@ const DURATION_MS_MAX = 86_400_000;
 const EMPTY_LISTS: Record<string, object> = {
   conversations: { conversations: [], total: 0 },
   contacts: { contacts: [] },
+  customer: { addresses: [], opted_out: false, open_rows: [] },
   mentions: { version: "0", mentions: [], seats: [] },
   directory: { agents: [], queues: [], former: [], more: false },
 };

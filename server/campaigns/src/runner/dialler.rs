@@ -169,6 +169,10 @@ impl Dialler {
             let is_in_outage = self.runs.get(&id).is_some_and(|run| observe(&self.tenant, run, attempt));
             if attempt.stage == AttemptStage::Finished {
                 used.awaited = None;
+                if let Some(run) = self.runs.get(&id) {
+                    let excused = observe_refusal(&self.tenant, run, attempt, used.detail.get());
+                    self.ledger.batch.excused.extend(excused.into_iter().map(|(row, attempt)| ((id, row), attempt)));
+                }
                 self.ledger.batch.finished.push(Finished { attempt: *attempt, detail: used.detail.get().cloned(), is_in_outage });
             }
         }
@@ -187,6 +191,8 @@ impl Dialler {
             let most = if are_agents_shared && has_agents(&view.pacing) { 1 } else { BEGINS_MAX };
             if self.tenant.process.is_draining.load(Ordering::Acquire) {
                 run.idle = Some(Reason::Unavailable.idle().because("The node is shutting down."));
+            } else if self.tenant.awaits_opt_outs(self.term) {
+                run.idle = Some(Reason::Unavailable.idle().because("Opt-outs from a time without a leader are being stored."));
             } else if !view.has_queue {
                 run.idle = Some(Reason::NoQueue.idle());
             } else if run.dial(&self.tenant, &mut self.ledger, &self.data, view, most).await? {
@@ -230,7 +236,32 @@ fn observe(tenant: &Tenant, run: &Run, attempt: &Attempt) -> bool {
         (_, Some(AttemptResult::Failed)) => throttle.failed(attempt.key.serial, at),
         (_, Some(AttemptResult::Lost)) if attempt.mode == Mode::Message => throttle.failed(attempt.key.serial, at),
         (_, None | Some(AttemptResult::Lost | AttemptResult::Skipped | AttemptResult::Cancelled)) => {}
+        (_, Some(result)) if refusal(result).is_some() => {}
         _ => throttle.worked(at),
     }
     throttle.has_outage()
+}
+
+/// How an attempt with this result was refused, if it was.
+const fn refusal(result: AttemptResult) -> Option<&'static str> {
+    match result {
+        AttemptResult::Invalid => Some("the number or address is unknown or not allowed"),
+        AttemptResult::Rejected => Some("the call was declined"),
+        _ => None,
+    }
+}
+
+/// The same for a run of refusals, once for each finished attempt. Gives the rows and attempts to excuse.
+fn observe_refusal(tenant: &Tenant, run: &Run, attempt: &Attempt, detail: Option<&String>) -> Vec<(u32, u32)> {
+    let mut throttle = run.throttle.lock();
+    let key = attempt.key;
+    let result = attempt.result.filter(|_| attempt.answered_at.is_none());
+    if let Some(usual) = result.and_then(refusal) {
+        let cause = format!("Many attempts in a row were refused: {}", detail.map_or(usual, String::as_str));
+        return throttle.refused(key.serial, (key.row, key.attempt.into()), &cause, tenant.real_ms(attempt.changed_at));
+    }
+    if matches!(result, Some(AttemptResult::Failed | AttemptResult::Lost | AttemptResult::Skipped | AttemptResult::Cancelled)) {
+        throttle.skipped(key.serial);
+    }
+    Vec::new()
 }

@@ -293,6 +293,15 @@ fn is_reply(items: &[TranscriptItem], record: &ContactRecord) -> bool {
 
 /// A conversation's items up to a time, without its messages.
 pub(super) async fn transcript(tenant: &Tenant, conversation: ConversationId, until: Timestamp) -> Result<Vec<TranscriptItem>> {
+    transcript_of(tenant, conversation, until, |item| !matches!(item, Item::FromCustomer | Item::FromSeat { .. })).await
+}
+
+pub(super) async fn transcript_of(
+    tenant: &Tenant,
+    conversation: ConversationId,
+    until: Timestamp,
+    is_wanted: fn(Item) -> bool,
+) -> Result<Vec<TranscriptItem>> {
     let (mut items, mut after) = (Vec::new(), 0);
     loop {
         let page = match tenant.node().any_transcript(tenant.id, conversation, after, TRANSCRIPT_PAGE).await {
@@ -300,9 +309,7 @@ pub(super) async fn transcript(tenant: &Tenant, conversation: ConversationId, un
             page => page.map_err(busy)?,
         };
         let last = page.last().filter(|item| item.at <= until && item.n > after).map(|item| item.n);
-        items.extend(
-            page.into_iter().filter(|item| item.at <= until && !matches!(item.item, Item::FromCustomer | Item::FromSeat { .. })),
-        );
+        items.extend(page.into_iter().filter(|item| item.at <= until && is_wanted(item.item)));
         let Some(last) = last else { return Ok(items) };
         after = last;
     }

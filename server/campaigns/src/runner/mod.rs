@@ -2,7 +2,8 @@
 //!
 //! `supervisor` keeps a `dialler` for each tenant, which has a `run` for each running campaign. A run picks rows and makes a `launch`
 //! of each; `results` stores what became of them. `preview` and `replies` serve agents, `reports` serves channels, and `follow_ups`
-//! carries out triggers.
+//! carries out triggers. `refusals` keeps rows from a faulty account, `unread` holds messages behind a reply, and `spool` keeps
+//! opt-outs while there is no leader.
 
 mod addresses;
 mod agenda;
@@ -11,17 +12,21 @@ mod follow_ups;
 mod launch;
 mod metrics;
 mod preview;
+mod refusals;
 mod replies;
 mod reports;
 mod results;
 #[cfg(test)]
 mod rule_tests;
 mod run;
+mod spool;
 mod status;
 mod supervisor;
 mod tenant;
 mod throttle;
+mod unread;
 
+pub(crate) use spool::Spool;
 pub(crate) use status::Live;
 pub(crate) use supervisor::Runner;
 pub(crate) use tenant::Parts;
@@ -51,6 +56,7 @@ pub(super) fn operations() -> Vec<Route<Runner>> {
     [presets.access(READERS)]
         .into_iter()
         .chain(preview::operations())
+        .chain(refusals::operations())
         .chain(replies::operations())
         .chain(reports::operations())
         .collect()

@@ -1,12 +1,12 @@
 //! An agent's routes for a campaign call: read the row, dial or skip a preview, and record an opt-out.
 
 use super::launch::{Launch, end, is_attempt};
-use super::reports;
 use super::run::permits;
 use super::supervisor::{Runner, Worker};
 use super::tenant::{Tenant, Thread, busy, number};
+use super::{replies, reports};
 use crate::data::{Campaign, Data};
-use crate::error::{Error, Result, Text, text};
+use crate::error::{Error, ErrorKind, Result, Text, text};
 use crate::operation::{NoBody, NoContent, Request, route};
 use crate::row::{Outcome, Row};
 use crate::schedule::{Next, Wait};
@@ -118,7 +118,7 @@ async fn read(runner: Arc<Runner>, request: Request, _: NoBody) -> Result<Call> 
 }
 
 /// A placeholder without a value stays as it is written.
-fn script(written: &str, row: &Row) -> String {
+pub(super) fn script(written: &str, row: &Row) -> String {
     let mut values = row.attributes.clone();
     for (name, _) in written.split('{').skip(1).filter_map(|rest| rest.split_once('}')) {
         let placeholder = format!("{{{name}}}");
@@ -202,7 +202,11 @@ async fn skip(runner: Arc<Runner>, request: Request, _: NoBody) -> Result<NoCont
 }
 
 async fn opt_out(runner: Arc<Runner>, request: Request, _: NoBody) -> Result<NoContent> {
-    let (tenant, attempt, _) = own(&runner, &request).await?;
+    let (tenant, attempt, _) = match own(&runner, &request).await {
+        // The customer may have called back.
+        Err(error) if error.kind == ErrorKind::NotFound => return replies::opt_out(runner, request, NoBody).await,
+        own => own?,
+    };
     let address = row_of(&*tenant.data().await?, &attempt)?.2.clone();
     reports::opt_out(&tenant, address, OptOutBy::Agent, Some(attempt.conversation)).await.map(|()| NoContent)
 }

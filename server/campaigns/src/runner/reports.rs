@@ -1,7 +1,9 @@
 //! What channels report from any node: opt-outs, survey answers and bounces. Each is passed to the leader and stored there.
 
 use super::launch::{hex, is_attempt};
+use super::refusals::note_report;
 use super::results::RowKey;
+use super::spool::{LATE, OptOut};
 use super::supervisor::Runner;
 use super::tenant::{Tenant, busy, number};
 use crate::address::{Channel, normalise};
@@ -20,6 +22,7 @@ use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::{ConversationId, Millis, TenantId};
 use tidegate_services::internal::wall_ms;
 
+const CAUSE: &str = "cause";
 const ANSWER_CHARS_MAX: usize = 1_000;
 const UNTRANSCRIBED: &str = "Some of the customer's speech could not be transcribed. It may have been an opt-out.";
 
@@ -30,7 +33,12 @@ type Id = [u8; 16];
 
 pub(super) fn operations() -> [Route<Runner>; 6] {
     let opted_out = |runner: Arc<Runner>, request: Request, (address, by, attempt): (String, OptOutBy, Option<Id>)| async move {
-        opt_out(&runner.tenant(request.tenant), address, by, attempt.map(conversation)).await
+        let tenant = runner.tenant(request.tenant);
+        opt_out(&tenant, address, by, attempt.map(conversation)).await?;
+        if request.optional(LATE)? == Some(true) {
+            tenant.expect_opt_outs();
+        }
+        Ok(())
     };
     [
         internal("opt_out", opted_out),
@@ -50,18 +58,25 @@ impl Runner {
         body: impl Serialize + Send + Sync + 'static,
     ) -> Reply<T> {
         let leader = self.parts.leader.clone();
-        Box::pin(async move {
-            leader.call(tenant, name, &body).await.map_err(|error| match error.kind {
-                ErrorKind::NotFound => PortError::Unknown,
-                _ => PortError::Busy { retry_after: Millis(1_000) },
-            })
-        })
+        reply(async move { leader.call(tenant, name, &body).await })
     }
+}
+
+fn reply<T>(call: impl Future<Output = Result<T>> + Send + 'static) -> Reply<T> {
+    Box::pin(async move {
+        call.await.map_err(|error| match error.kind {
+            ErrorKind::NotFound => PortError::Unknown,
+            _ => PortError::Busy { retry_after: Millis(1_000) },
+        })
+    })
 }
 
 impl CampaignRecords for Runner {
     fn opt_out(&self, tenant: TenantId, address: String, by: OptOutBy, attempt: Option<ConversationId>) -> Reply<()> {
-        self.report(tenant, "opt_out", (standard(address), by, attempt.map(|attempt| attempt.0.to_be_bytes())))
+        let opt_out = OptOut { tenant, address: standard(address), by, attempt: attempt.map(|attempt| attempt.0.to_be_bytes()) };
+        let spool = Arc::clone(&self.parts.spool);
+        // The task goes on if its caller gives up.
+        reply(async move { tokio::spawn(spool.store(opt_out)).await.map_err(busy)? })
     }
 
     fn opt_in(&self, tenant: TenantId, address: String, id: String) -> Reply<()> {
@@ -75,8 +90,11 @@ impl CampaignRecords for Runner {
         self.report(tenant, "is_blocked", [standard(address)])
     }
 
-    fn undelivered(&self, tenant: TenantId, attempt: ConversationId, is_invalid: bool) -> Reply<()> {
-        self.report(tenant, "undelivered", (attempt.0.to_be_bytes(), is_invalid))
+    fn undelivered(&self, tenant: TenantId, attempt: ConversationId, is_invalid: bool, cause: String) -> Reply<()> {
+        let leader = self.parts.leader.clone();
+        reply(
+            async move { leader.call_with(tenant, "undelivered", &[(CAUSE, &cause)], &(attempt.0.to_be_bytes(), is_invalid)).await },
+        )
     }
 
     fn untranscribed(&self, tenant: TenantId, attempt: ConversationId) -> Reply<()> {
@@ -93,7 +111,7 @@ const fn conversation(id: Id) -> ConversationId {
 }
 
 /// An address as rows have it.
-fn standard(address: String) -> String {
+pub(super) fn standard(address: String) -> String {
     normalise(Channel::of_address(&address), &address, None).unwrap_or(address)
 }
 
@@ -113,7 +131,7 @@ pub(super) async fn locate(tenant: &Tenant, attempt: ConversationId) -> Result<O
     tokio::task::spawn_blocking(search).await.map_err(busy)
 }
 
-fn update(data: &mut Data, row: Option<RowKey>, change: impl FnOnce(&mut Row)) {
+pub(super) fn update(data: &mut Data, row: Option<RowKey>, change: impl FnOnce(&mut Row)) {
     if let Some((id, row)) = row
         && let Ok(campaign) = data.campaign_mut(id)
     {
@@ -188,23 +206,24 @@ async fn untranscribed(runner: Arc<Runner>, request: Request, [attempt]: [Id; 1]
     runner.parts.store.change(tenant.id, change).await
 }
 
-/// Corrects the result. The row is not tried again.
+/// Corrects the result. The row is not tried again, unless the report is one of a run.
 async fn undelivered(runner: Arc<Runner>, request: Request, (attempt, is_invalid): (Id, bool)) -> Result<()> {
     let (tenant, attempt) = (runner.tenant(request.tenant), conversation(attempt));
-    let (row, wanted) = (locate_stored(&tenant, attempt).await?, Some(hex(attempt)));
-    let correct = move |result: &mut Outcome| {
-        if matches!(result, Outcome::Sent | Outcome::Lost) {
-            *result = if is_invalid { Outcome::Invalid } else { Outcome::Failed };
-        }
-    };
+    let Some((id, number)) = locate_stored(&tenant, attempt).await? else { return Ok(()) };
+    let wanted = Some(hex(attempt));
+    let cause = request.optional::<String>(CAUSE)?;
+    let result = if is_invalid { Outcome::Invalid } else { Outcome::Failed };
+    let is_sent = |result| matches!(result, Outcome::Sent | Outcome::Lost);
     let change = move |data: &mut Data| {
-        update(data, row, |row| {
-            row.attempts.iter_mut().filter(|own| own.conversation == wanted).for_each(|own| correct(&mut own.result));
-            if row.attempts.last().is_some_and(|last| last.conversation == wanted) {
-                row.result.iter_mut().for_each(correct);
-            }
-        });
-        Ok(())
+        let Some(mut row) = data.campaign(id).ok().and_then(|campaign| campaign.row(number)).cloned() else { return Ok(()) };
+        let Some(at) = row.attempts.iter().position(|own| own.conversation == wanted && is_sent(own.result)) else { return Ok(()) };
+        row.attempts[at].result = result;
+        row.attempts[at].detail = cause;
+        if at + 1 == row.attempts.len() && row.result.is_some_and(is_sent) {
+            row.result = Some(result);
+        }
+        data.campaign_mut(id)?.update(number, |stored| stored.clone_from(&row));
+        note_report(data, id, &row, &row.attempts[at])
     };
     runner.parts.store.change(tenant.id, change).await
 }

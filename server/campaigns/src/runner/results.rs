@@ -3,6 +3,7 @@
 //! Every step may be repeated, so a new leader simply does it again.
 
 use super::launch::hex;
+use super::refusals::{EXCUSED_MAX, excuse, excused, note_bounce};
 use super::tenant::{Tenant, number};
 use crate::data::{Campaign, Data, State};
 use crate::do_not_call::Source;
@@ -15,9 +16,6 @@ use tidegate_model::ReasonName;
 use tidegate_model::internal::campaign::{Attempt, AttemptResult, CampaignAct, pack_serials};
 use tidegate_services::internal::wall_ms;
 
-/// How many of a row's failures an outage excuses. The number itself may be what fails.
-const EXCUSED_MAX: usize = 3;
-
 /// A campaign and one of its rows.
 pub(super) type RowKey = (u32, u32);
 
@@ -26,6 +24,8 @@ pub(super) struct Batch {
     pub(super) finished: Vec<Finished>,
     /// Rows that the rules may end, some with an attempt that their channel refused.
     pub(super) rows: BTreeMap<RowKey, Option<row::Attempt>>,
+    /// Attempts, by their numbers, that turned out to be part of a run of refusals. Its last one is among the finished.
+    pub(super) excused: Vec<(RowKey, u32)>,
     /// Campaigns for which [`needs_closing`] holds, with their rows that are in use.
     pub(super) closing: BTreeMap<u32, BTreeSet<u32>>,
 }
@@ -40,6 +40,7 @@ pub(super) struct Finished {
 pub(super) fn needs_closing(tenant: &Tenant, campaign: &Campaign, rows_in_use: usize) -> bool {
     let pending = campaign.counts().pending as usize;
     match campaign.state {
+        State::Running if campaign.paused_for.is_some() => true,
         State::Running => tenant.is_restored(campaign) || (pending + rows_in_use == 0 && !campaign.settings.is_continuous()),
         State::Stopped => pending > rows_in_use,
         _ => false,
@@ -53,7 +54,7 @@ impl Batch {
 
     /// Gives the rows that are free again.
     pub(super) async fn store(self, tenant: Tenant) -> Result<Vec<RowKey>> {
-        let Self { finished, mut rows, closing } = self;
+        let Self { finished, mut rows, excused, closing } = self;
         let codes = if finished.iter().all(|one| one.attempt.disposition.is_none()) { Vec::new() } else { codes(&tenant).await? };
         let mut serials = BTreeMap::<_, Vec<_>>::new();
         for one in &finished {
@@ -68,6 +69,9 @@ impl Batch {
                 let Ok(campaign) = data.campaign(key.0) else { continue };
                 let rules = rules.entry(key.0).or_insert_with(|| campaign.settings.rules.effective());
                 conclude(data, rules, key, attempt)?;
+            }
+            for ((id, row), attempt) in excused {
+                excuse(data, id, row, attempt)?;
             }
             for (id, in_use) in closing {
                 data.campaign_mut(id).into_iter().for_each(|campaign| close(&own, campaign, &in_use));
@@ -147,9 +151,9 @@ fn conclude(data: &mut Data, rules: &Effective, (id, number): RowKey, attempt: O
     let (Some(mut row), now) = (data.campaign(id)?.row(number).cloned(), wall_ms()) else { return Ok(()) };
     let is_same = |old: &row::Attempt, new: &row::Attempt| (old.number, &old.conversation) == (new.number, &new.conversation);
     if let Some(mut attempt) = attempt.filter(|new| !row.attempts.iter().any(|old| is_same(old, new))) {
-        let excused = row.attempts.iter().filter(|old| old.result == Outcome::Unavailable).count();
+        note_bounce(data, &row, &attempt)?;
         match (attempt.result, row.addresses.get(usize::from(attempt.address))) {
-            (Outcome::Unavailable, _) if excused >= EXCUSED_MAX => attempt.result = Outcome::Failed,
+            (Outcome::Unavailable, _) if excused(&row) >= EXCUSED_MAX => attempt.result = Outcome::Failed,
             // The channel may have failed to reach the store during the call.
             (Outcome::OptedOut, Some(address)) if !data.is_listed(address) => _ = data.list(address, Source::OptOut, now)?,
             _ => {}
@@ -169,6 +173,10 @@ fn conclude(data: &mut Data, rules: &Effective, (id, number): RowKey, attempt: O
 
 fn close(tenant: &Tenant, campaign: &mut Campaign, in_use: &BTreeSet<u32>) {
     let now = wall_ms();
+    // The rest is left to the next turn, which knows the rows in use.
+    if campaign.state == State::Running && campaign.paused_for.take().is_some() {
+        return;
+    }
     if tenant.is_restored(campaign) {
         // The restored log may be shorter than the one that the triggers had read.
         (campaign.state, campaign.events_after) = (State::Paused, campaign.events_after.min(tenant.node().newest_event(tenant.id)));

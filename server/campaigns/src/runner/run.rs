@@ -7,6 +7,7 @@ use super::results::{Batch, RowKey};
 use super::status::{Idle, Reason};
 use super::tenant::{Tenant, busy, number};
 use super::throttle::Throttle;
+use super::unread::has_waiting_reply;
 use crate::address::Channel;
 use crate::data::{Campaign, Data};
 use crate::error::Result;
@@ -31,6 +32,10 @@ const MESSAGES_AT_ONCE: u32 = 16;
 /// Before a row is looked at again whose address is in use, or for which no agent could be reserved.
 const AGAIN_MS: u64 = 1_000;
 
+/// Between two looks at rows that wait behind a reply, so that many of them do not hold up the rest.
+const REPLY_LOOK_MS: u64 = 50;
+const BOUNCED: &str = "An earlier message to this address has bounced.";
+
 pub(super) struct Run {
     pub(super) revision: u64,
     pub(super) rules: Effective,
@@ -42,6 +47,7 @@ pub(super) struct Run {
     /// The turn in which it last began an attempt.
     pub(super) turn: u64,
     reserves_from_ms: u64,
+    reply_look_at_ms: u64,
 }
 
 /// What the campaigns of a tenant share.
@@ -117,6 +123,7 @@ impl Run {
             idle: None,
             turn: 0,
             reserves_from_ms: 0,
+            reply_look_at_ms: 0,
         }
     }
 
@@ -154,6 +161,18 @@ impl Run {
             };
             let (serial, attempt) = (view.serial + picked.len() as u64, row.attempts.len() as u16 + 1);
             let key = AttemptKey { campaign: view.id, serial, row: row.number, attempt, address };
+            let to = &row.addresses[usize::from(address)];
+            let channel = campaign.settings.channel;
+            if channel == Channel::Email && data.is_suppressed(to) {
+                ledger.conclude((campaign.id, row.number), refused(key, NotStarted::Invalid(BOUNCED.to_owned())));
+                continue;
+            }
+            // A conversation that cannot be read holds only its own customer's row.
+            if channel != Channel::Voice && has_waiting_reply(tenant, channel.customer_at(tenant.id, to)).await.unwrap_or(true) {
+                self.reply_look_at_ms = (self.reply_look_at_ms + REPLY_LOOK_MS).max(wall_ms() + AGAIN_MS);
+                self.agenda.defer(row, self.reply_look_at_ms, Reason::AddressBusy);
+                continue;
+            }
             match Launch::prepare(tenant, (&campaign.settings, &self.rules), row, key, new_conversation()?).await {
                 Ok(launch) => {
                     self.throttle.lock().take(self.rules.attempts_per_minute, wall_ms());

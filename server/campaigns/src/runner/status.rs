@@ -88,8 +88,15 @@ impl Idle {
             Reason::AttemptLimit => {
                 ("The remaining rows have reached a limit on attempts for now.", "剩余名单暂时达到了联系次数上限。")
             }
-            Reason::AddressBusy => ("Another call or attempt is using the same address.", "同一号码或地址正在联系中。"),
+            Reason::AddressBusy => (
+                "Another call or attempt is using the same address, or a reply from it waits for an agent.",
+                "同一号码或地址正在联系中，或其回复尚待坐席处理。",
+            ),
             Reason::RateLimit => ("The campaign is running as fast as its limits allow.", "外呼任务已达到速率或并发上限。"),
+            Reason::ChannelUnavailable if self.until.is_none() => (
+                "Paused because many messages in a row were not delivered. Their rows are pending again. Fix the cause, and then resume.",
+                "连续多条消息未能送达，任务已暂停，相应名单已恢复为待处理。请排除原因后继续。",
+            ),
             Reason::ChannelUnavailable => (
                 "The line or the provider is not working. The campaign keeps checking it.",
                 "线路或服务商不可用，外呼任务会持续检查。",

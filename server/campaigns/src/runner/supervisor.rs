@@ -18,7 +18,7 @@ use tidegate_feature::internal::{Job, JobRunner};
 use tidegate_model::TenantId;
 use tidegate_model::internal::since;
 use tokio::sync::Notify;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 /// How soon a new leader takes over, and a failed turn is repeated.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -45,7 +45,9 @@ impl Runner {
     pub(crate) fn new(parts: Parts) -> Arc<Self> {
         let node = parts.cells.first().clone();
         let (is_draining, starting, workers, wake) = Default::default();
-        let process = Process { metrics: Metrics::export(&node), is_draining, starting, started_at: node.cell().log_time() };
+        let handover = Mutex::new((0, Instant::now()));
+        let process =
+            Process { metrics: Metrics::export(&node), is_draining, starting, handover, started_at: node.cell().log_time() };
         let runner = Arc::new(Self { parts: parts.into(), process: process.into(), workers, wake });
         let gauge = |name, help, counts: fn(Option<Reason>) -> bool| {
             let runner = Arc::downgrade(&runner);
@@ -96,6 +98,11 @@ impl Runner {
         }
     }
 
+    /// Passes on the opt-outs that wait on this node. Runs until it is dropped.
+    pub(crate) async fn deliver_opt_outs(&self) {
+        Arc::clone(&self.parts.spool).run().await;
+    }
+
     /// Acts on a change of state. Afterwards, a campaign that does not run begins no attempt.
     pub(crate) async fn sync(&self, tenant: TenantId) {
         let worker = self.worker(tenant);
@@ -138,6 +145,9 @@ impl Runner {
         let worker = self.worker(tenant);
         let idle = match (self.parts.store.term(tenant).as_ref(), worker.idle.lock().as_ref()) {
             _ if worker.tenant.is_restored(campaign) => Some(Reason::Restored.idle()),
+            _ if campaign.state == State::Paused => {
+                campaign.paused_for.as_ref().map(|cause| Reason::ChannelUnavailable.idle().because(cause))
+            }
             _ if campaign.state != State::Running => None,
             (Err(error), _) | (_, Err(error)) => Some(Reason::Unavailable.idle().because(error.text.get(language))),
             (_, Ok(all)) => all.get(&campaign.id).cloned().flatten(),

@@ -1,13 +1,16 @@
 //! [`Parts`]: what the runner needs of the server. [`Tenant`]: those parts for one tenant, with its clock and its log.
 
 use super::metrics::Metrics;
+use super::spool::Spool;
 use crate::accounts::Accounts;
 use crate::data::{Campaign, Data, State};
 use crate::error::{Error, Result, text};
 use crate::leader::Calls;
 use crate::store::{FAMILY, Store};
+use parking_lot::Mutex;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::time::Duration;
 use tidegate_channels::ids;
 use tidegate_model::input::{Inbound, Input};
 use tidegate_model::internal::campaign::{Attempt, AttemptAct, CampaignAct, CampaignId, CampaignView};
@@ -18,10 +21,15 @@ use tidegate_router::internal::read_document_as_leader;
 use tidegate_router::node::{Cells, NodeHandle};
 use tidegate_services::internal::{LiveForms, OutreachRoute, Senders, no_leader};
 use tokio::sync::RwLock;
+use tokio::time::Instant;
+
+/// How long attempts wait for the opt-outs that other nodes have kept: after an election, and after each that arrives.
+const HANDOVER: Duration = Duration::from_secs(2);
 
 pub(crate) struct Parts {
     pub(crate) store: Arc<Store>,
     pub(crate) leader: Calls,
+    pub(crate) spool: Arc<Spool>,
     pub(crate) accounts: Arc<Accounts>,
     pub(crate) cells: Cells,
     pub(crate) senders: Arc<dyn Senders>,
@@ -39,6 +47,8 @@ pub(super) struct Process {
     pub(super) starting: RwLock<()>,
     /// In log time.
     pub(super) started_at: Timestamp,
+    /// The newest term in which this node has led, and the time until which other nodes may still bring opt-outs.
+    pub(super) handover: Mutex<(u64, Instant)>,
 }
 
 #[derive(Clone)]
@@ -106,6 +116,23 @@ impl Tenant {
     /// Another cell's log would take the attempts of a deposed leader, which does not see the newest opt-outs.
     pub(super) async fn confirm_lead(&self) -> Result<()> {
         if self.parts.cells.place_of(self.id) == 0 { Ok(()) } else { self.confirmed_term().await.map(drop) }
+    }
+
+    /// Has attempts wait for more opt-outs.
+    pub(super) fn expect_opt_outs(&self) {
+        self.process.handover.lock().1 = Instant::now() + HANDOVER;
+    }
+
+    /// Whether opt-outs from a time without a leader may be missing from the store.
+    pub(super) fn awaits_opt_outs(&self, term: u64) -> bool {
+        if self.parts.cells.first().cluster().is_none() {
+            return self.parts.spool.has_waiting(self.id);
+        }
+        let mut handover = self.process.handover.lock();
+        if handover.0 < term {
+            *handover = (term, Instant::now() + HANDOVER);
+        }
+        Instant::now() < handover.1 || self.parts.spool.has_waiting(self.id)
     }
 
     pub(super) async fn views(&self) -> Result<Vec<CampaignView>> {

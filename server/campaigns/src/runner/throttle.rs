@@ -1,7 +1,8 @@
 //! The [`Throttle`] of a campaign: its rate, the pauses that a channel asks for, and a circuit breaker for a dead trunk or provider.
 
+use super::refusals::RUN_LENGTH;
 use super::status::{Idle, Reason};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use tidegate_channels::internal::NotStarted;
 
 /// So many consecutive attempts must fail for an outage. They are counted in the order in which they began, because failures
@@ -9,6 +10,8 @@ use tidegate_channels::internal::NotStarted;
 const OUTAGE_FAILURES: u64 = 5;
 /// When a channel refuses so many consecutive rows, the settings are the likely fault.
 const OUTAGE_REFUSALS: u32 = 25;
+/// How many ended attempts are remembered for a run of refusals.
+const REFUSED_MAX: usize = 1_024;
 const PROBE_MS_MIN: u64 = 2_000;
 const PROBE_MS_MAX: u64 = 120_000;
 /// How much unused rate is saved up, so that the rate does not depend on how often the runner looks.
@@ -22,6 +25,8 @@ pub(super) struct Throttle {
     failed: BTreeSet<u64>,
     failed_at_ms: u64,
     refusals: u32,
+    /// By serial number, the row and the attempt of each recent refusal. An attempt that says nothing of the channel has none.
+    refused: BTreeMap<u64, Option<(u32, u32)>>,
     outage: Option<Outage>,
 }
 
@@ -96,6 +101,30 @@ impl Throttle {
         }
     }
 
+    /// An attempt has ended that neither breaks a run of refusals nor adds to it.
+    pub(super) fn skipped(&mut self, serial: u64) {
+        self.remember(serial, None);
+    }
+
+    fn remember(&mut self, serial: u64, attempt: Option<(u32, u32)>) {
+        self.refused.insert(serial, attempt);
+        if self.refused.len() > REFUSED_MAX {
+            self.refused.pop_first();
+        }
+    }
+
+    /// The other side has refused a row's attempt. Gives the rows and attempts that an outage excuses because of it.
+    pub(super) fn refused(&mut self, serial: u64, attempt: (u32, u32), cause: &str, at_ms: u64) -> Vec<(u32, u32)> {
+        self.remember(serial, Some(attempt));
+        let is_known = |serial: &u64| self.refused.contains_key(serial);
+        let run: Vec<_> = (0..serial).rev().take_while(is_known).chain((serial..u64::MAX).take_while(is_known)).collect();
+        if self.outage.is_none() && run.iter().filter(|serial| self.refused[serial].is_some()).count() < RUN_LENGTH {
+            return Vec::new();
+        }
+        self.open(cause, at_ms);
+        run.iter().filter_map(|serial| self.refused.get_mut(serial)?.take()).collect()
+    }
+
     /// The channel reached the other side at that time.
     pub(super) fn worked(&mut self, at_ms: u64) {
         if at_ms > self.failed_at_ms {
@@ -128,6 +157,18 @@ mod tests {
     fn the_rate_is_reached_and_kept() {
         assert_eq!(started(&mut Throttle::default(), 30, 1_000..61_000), 30);
         assert!((6_000..=6_020).contains(&started(&mut Throttle::default(), 6_000, 1_000..61_000)));
+    }
+
+    #[test]
+    fn only_a_run_of_refusals_is_an_outage_and_all_of_it_is_excused() {
+        let mut throttle = Throttle::default();
+        let refuse = |throttle: &mut Throttle, serial: u32| throttle.refused(serial.into(), (serial, 1), "404", 1_000).len();
+        assert!((0..40).filter(|serial| serial % 10 != 9).all(|serial| refuse(&mut throttle, serial) == 0));
+        throttle.skipped(39);
+        assert_eq!([refuse(&mut throttle, 40), refuse(&mut throttle, 41)], [10, 1]);
+        assert_eq!(throttle.check(1_000).expect_err("an outage").detail.as_deref(), Some("404"));
+        throttle.worked(2_000);
+        assert_eq!(refuse(&mut throttle, 43), 0);
     }
 
     #[test]
