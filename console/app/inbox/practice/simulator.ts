@@ -22,7 +22,6 @@ const DURATION_MS_MAX = 86_400_000;
 const EMPTY_LISTS: Record<string, object> = {
   conversations: { conversations: [], total: 0 },
   contacts: { contacts: [] },
-  customer: { addresses: [], opted_out: false, open_rows: [] },
   mentions: { version: "0", mentions: [], seats: [] },
   directory: { agents: [], queues: [], former: [], more: false },
 };
@@ -68,6 +67,7 @@ export class Simulator {
     const name = new URL(request.url).pathname.split("/").pop() ?? "";
     if (name === "replies") return Response.json({ replies: await this.host.replies() });
     if (name === "tags") return Response.json({ n: this.add({ kind: "tags", seat: SEAT, tags: (await request.json()).tags }) });
+    if (request.url.includes("/campaign-replies/")) return Response.json({ addresses: [], opted_out: false, open_rows: [] });
     return Response.json(EMPTY_LISTS[name] ?? {}, { status: name in EMPTY_LISTS ? 200 : 404 });
   }
 
