@@ -80,7 +80,7 @@ mod nightly {
 
     #[tokio::test(flavor = "multi_thread")]
     async fn a_stop_without_a_leader_outlives_its_node_and_comes_before_the_next_attempt() {
-        let mock = Mock::start(|_, _| (201, json!({}))).await;
+        let mock = Mock::start(|_, _| (201, json!({ "sid": "SM1" }))).await;
         let mut stand = Stand::with(&mock.account("twilio", 30), &[("provider.secret", SECRET)]);
         let leader = stand.leader();
         let [other, left] = [1, 2].map(|step| (leader + step) % 3);
