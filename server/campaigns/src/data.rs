@@ -150,8 +150,9 @@ impl Data {
         Ok(self.campaigns.entry(self.last_id).or_insert(campaign.into()))
     }
 
+    /// Only an entry with the scope `all`.
     pub(crate) fn listing(&self, address: &str) -> Option<Source> {
-        self.do_not_call.get(address).map(|(source, _)| source)
+        self.do_not_call.stops(address, false).map(|(source, _)| source)
     }
 
     pub(crate) fn is_listed(&self, address: &str) -> bool {

@@ -33,6 +33,11 @@ pub(crate) trait Others {
         false
     }
 
+    /// Whether it has an entry of any scope.
+    fn is_registered(&self, _address: &str) -> bool {
+        false
+    }
+
     /// Whether it is listed at its owner's own request.
     fn has_opted_out(&self, _address: &str) -> bool {
         false
@@ -85,7 +90,8 @@ pub(crate) fn next(rules: &Effective, row: &Row, now_ms: u64, others: &impl Othe
     for (index, address) in (0..).zip(&row.addresses) {
         let before = counted().rfind(|attempt| attempt.address == index);
         let Some(retry) = before.map_or(Some(0), |attempt| retry_at(rules, attempt)) else { continue };
-        let (is_listed, zones) = (others.is_listed(address), rules.zones_of(row.zone.as_deref(), address));
+        let is_listed = if rules.heeds_register(row) { others.is_registered(address) } else { others.is_listed(address) };
+        let zones = rules.zones_of(row.zone.as_deref(), address);
         if is_listed || zones.is_empty() {
             end = if is_listed { Outcome::DoNotCall } else { Outcome::UnknownZone };
             continue;

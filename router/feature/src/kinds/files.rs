@@ -102,6 +102,7 @@ pub const FILES: &[File] = &[
     file("policies/", Owner::Policies, Loss::Logged("the text of this policy may not be shown")),
     file("accounts/", Owner::Channels, Loss::Logged("the channel account has lost its position at the provider")),
     file("sip-phones.json", Owner::Channels, Loss::Ignored),
+    file("opt-outs", Owner::Channels, Loss::Ignored),
     file("drafts/", Owner::Drafts, Loss::Logged("agents' verdicts on drafts are lost")),
     file("models", Owner::Models, Loss::Ignored),
     file("configuration.json", Owner::Configuration, Loss::Logged("edits to the configuration file count as conflicts")),

@@ -28,7 +28,7 @@ impl Sample {
         let parts = [open.get(..last), open.get(last..=last), open.get(last + 1..)].into_iter().flatten();
         let rows = parts.flat_map(|part| part.chunks(open.len().div_ceil(ROWS_MAX).max(1))).filter_map(|stretch| {
             let row = stretch[pick(stream.next_u01(), stretch.len())];
-            row.addresses.iter().any(|address| !data.is_listed(address)).then(|| (row.clone(), stretch.len() as f64))
+            row.addresses.iter().any(|address| data.do_not_call.get(address).is_none()).then(|| (row.clone(), stretch.len() as f64))
         });
         Self { rows: rows.collect() }
     }

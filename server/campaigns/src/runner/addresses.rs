@@ -62,6 +62,10 @@ impl Known<'_> {
 }
 
 impl Others for Data {
+    fn is_registered(&self, address: &str) -> bool {
+        self.do_not_call.get(address).is_some()
+    }
+
     fn is_listed(&self, address: &str) -> bool {
         self.listing(address).is_some()
     }
@@ -72,6 +76,10 @@ impl Others for Data {
 }
 
 impl Others for Known<'_> {
+    fn is_registered(&self, address: &str) -> bool {
+        self.data.is_registered(address)
+    }
+
     fn is_listed(&self, address: &str) -> bool {
         self.data.is_listed(address)
     }

@@ -96,6 +96,16 @@ fn a_listing_covers_one_number_and_an_opt_out_the_whole_row() {
 }
 
 #[test]
+fn a_register_stops_only_campaigns_that_heed_it() {
+    let mut data = Data::default();
+    data.do_not_call.add_scoped(NEW_YORK, crate::do_not_call::Scope::Marketing, Source::Import, NOW).expect("room");
+    assert!(!data.is_listed(NEW_YORK), "a call by hand");
+    for (register, expected) in [("applies", Err(Outcome::DoNotCall)), ("exempt", Ok((0, 0)))] {
+        assert_eq!(after(&rules(json!({ "register": register })), &row(&[NEW_YORK], &[]), &data), expected);
+    }
+}
+
+#[test]
 fn a_call_that_another_campaign_abandoned_holds_back_calls_without_an_agent() {
     let (rules, data, mut history) = (rules(json!({})), Data::default(), History::default());
     history.learn(&row(&[NEW_YORK], &[(0, Outcome::Abandoned)]));
