@@ -124,6 +124,10 @@ async fn a_look_up_stays_open_for_another_order_number() {
     ada.asks(&node, "I want a refund for order ZZ105", "One moment").await;
     ada.hears(&node, "no such order").await;
     ada.asks(&node, "B2001", "18.00 USD").await;
+
+    wei.asks(&node, "I want a refund of the postage", "Did you mean").await;
+    wei.asks(&node, "yes", "Which order").await;
+    wei.asks(&node, "A1001, only one of the items", "to a person").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

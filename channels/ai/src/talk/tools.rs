@@ -7,7 +7,7 @@ use crate::choices::{Choices, Chosen, escape_markdown};
 use crate::services::{ToolInfo, ToolOutcome, ToolRequest};
 use serde_json::{Map, Value};
 use tidegate_answers::internal::form::{Event, State};
-use tidegate_answers::internal::{ANYTHING_ELSE, has_question_word, has_subject};
+use tidegate_answers::internal::{ANYTHING_ELSE, Formula, has_question_word, has_subject};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::output::{HandOverReason, Item};
 use tidegate_model::port::TranscriptItem;
@@ -206,6 +206,19 @@ impl Talk {
         if is_answer && !message.is_label() && (CANCEL.contains(&bare.as_str()) || gives_up) {
             return self.withdraw();
         }
+        // What comes with the number may limit the request, as "only one of the items" does, and the tool would not heed it.
+        let is_code = asked.is_some_and(|one| one.is_code);
+        if tool.is_write
+            && is_code
+            && value.is_some()
+            && is_answer
+            && !message.is_card()
+            && !self.is_mail()
+            && says_more_than_a_code(&message.text)
+        {
+            self.begun().recall(&message.text);
+            return self.hand_over(HandOverReason::Tool);
+        }
         let is_miss = value.is_none() && message.chosen != Some(Chosen::Stale) && !message.is_card();
         if is_miss && self.is_early(message) {
             self.progress.call = Some(Call { request, awaits, has_missed });
@@ -265,6 +278,12 @@ impl Talk {
             self.tell(TurnKind::Miss, &escape_markdown(sentence), None);
         }
     }
+}
+
+/// Whether a clause without a digit is about something.
+fn says_more_than_a_code(text: &str) -> bool {
+    let mut clauses = text.split([',', '，', '.', '。', ';', '；', '!', '！', '\n']);
+    clauses.any(|clause| !clause.contains(char::is_numeric) && has_subject(clause) && Formula::of(clause).is_none())
 }
 
 /// A code in the text that the request leaves out, and that is as long as the one it uses.

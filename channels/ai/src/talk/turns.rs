@@ -13,7 +13,7 @@ use crate::services::Note;
 use serde_json::{Map, Value, json};
 use tidegate_answers::dialogue::{Found, Mode, NOT_SURE, Reason, Turn};
 use tidegate_answers::internal::form::Event;
-use tidegate_answers::internal::{Act, Action, DID_YOU_MEAN, Steering, has_question_word};
+use tidegate_answers::internal::{Act, Action, DID_YOU_MEAN, Formula, Steering, has_question_word};
 use tidegate_answers::signals::{Mood, Signals, Topic};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::output::{HandOver, HandOverReason};
@@ -137,6 +137,12 @@ impl Talk {
                 }
                 self.unsure(&[]);
                 return None;
+            }
+            Some(Chosen::Other(choices)) if Formula::of(text) == Some(Formula::Yes) => {
+                if let Some([Value::String(key)]) = choices.context["entries"].as_array().map(Vec::as_slice) {
+                    self.begun().recall(&choices.options[0]);
+                    return Some(Wants::Job(self.wait(), Job::Entry(key.clone())));
+                }
             }
             _ => {}
         }
