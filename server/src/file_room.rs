@@ -3,7 +3,6 @@
 //! [`FileRoom`] knows the quotas, and measures their use from the store's records on the disk. It only reads, so `doctor` can use
 //! it beside a running node.
 
-use crate::config::Checked;
 use crate::data_dir;
 use crate::system::wall_ms;
 use parking_lot::Mutex;
@@ -86,10 +85,8 @@ fn tenant_of_record(name: &str) -> Option<TenantId> {
 }
 
 impl DiskShare {
-    pub(crate) fn of(checked: &Checked, dir: &Path) -> Self {
-        let disk = rustix::fs::statvfs(existing(dir)).ok().filter(|_| !checked.has_file_quota);
-        let tenants: BTreeSet<_> = checked.tenants.iter().map(|tenant| tenant.id).collect();
-        let half = disk.map_or(0, |disk| disk.f_blocks.saturating_mul(disk.f_frsize) / 2);
+    pub(crate) fn among(tenants: BTreeSet<TenantId>, dir: &Path) -> Self {
+        let half = rustix::fs::statvfs(existing(dir)).map_or(0, |disk| disk.f_blocks.saturating_mul(disk.f_frsize) / 2);
         Self { bytes: half.checked_div(tenants.len() as u64).unwrap_or(0), tenants }
     }
 }

@@ -84,7 +84,7 @@ pub struct Checked {
     /// Limits of attachments.
     pub files: BlobLimits,
     /// Whether `files.tenant_mib` is set.
-    pub(crate) has_file_quota: bool,
+    has_file_quota: bool,
     /// The bucket that they move to.
     pub(crate) storage: Option<super::Storage>,
     /// Administration tokens with whose they are and what they permit.
@@ -111,6 +111,13 @@ pub struct Checked {
     pub(crate) items: BTreeMap<TenantId, BTreeMap<Item, serde_json::Value>>,
     /// The node's place among others.
     pub cluster: Option<Membership>,
+}
+
+impl Checked {
+    /// The tenants that share the disk, because `files.tenant_mib` is not set.
+    pub(crate) fn tenants_without_file_quota(&self) -> BTreeSet<TenantId> {
+        self.tenants.iter().map(|tenant| tenant.id).filter(|_| !self.has_file_quota).collect()
+    }
 }
 
 /// Reads and checks a configuration, the environment over it, and every file that it names.

@@ -38,7 +38,8 @@ impl Installation {
     /// Also returns what is wrong with the stored resources. Blocking.
     pub(super) fn read(checked: Checked) -> (Self, Vec<Finding>) {
         let dir = &checked.data_dir;
-        let file_room = FileRoom::new(dir, checked.files.tenant_bytes, DiskShare::of(&checked, dir), checked.storage.is_some());
+        let share = DiskShare::among(checked.tenants_without_file_quota(), dir);
+        let file_room = FileRoom::new(dir, checked.files.tenant_bytes, share, checked.storage.is_some());
         let mut node = Self {
             checked,
             accounts: Accounts::default(),

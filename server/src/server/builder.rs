@@ -164,7 +164,7 @@ impl Builder {
             tables: checked.tables.clone(),
             bounds: checked.bounds.clone(),
             storage: checked.storage.clone(),
-            disk_share: crate::file_room::DiskShare::of(&checked, dir),
+            disk_share: crate::file_room::DiskShare::among(checked.tenants_without_file_quota(), dir),
             knowledge: checked.knowledge.clone(),
             forms: checked.forms.clone(),
         };
