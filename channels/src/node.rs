@@ -45,6 +45,24 @@ pub trait Node: Send + Sync + 'static {
     /// Every call in progress, and every callback that an agent has accepted.
     fn calls(&self, tenant: TenantId) -> BoxFuture<Result<Vec<CallView>, PortError>>;
 
+    /// The campaigns that dial for agents now, or may do so soon.
+    fn ringing(&self, tenant: TenantId) -> BoxFuture<Result<Vec<tidegate_model::internal::campaign::Ringing>, PortError>> {
+        let _ = tenant;
+        Box::pin(std::future::ready(Ok(Vec::new())))
+    }
+
+    /// The callback that a conversation's customer waits for in another conversation.
+    fn other_callback(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Result<Option<CallView>, PortError>> {
+        let _ = (tenant, conversation);
+        Box::pin(std::future::ready(Ok(None)))
+    }
+
+    /// The name of the queue that a conversation's contact is in.
+    fn queue_name(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Option<String>> {
+        let _ = (tenant, conversation);
+        Box::pin(std::future::ready(None))
+    }
+
     /// Has `engaged` told the conversation of every offer and assignment; once. It must not block.
     fn on_engaged(&self, engaged: Arc<dyn Fn(TenantId, ConversationId) + Send + Sync>);
 

@@ -1,5 +1,7 @@
 //! A campaign's calls, as the customer, the agent and the carrier see them. Each prompt that matters is a tone of its own.
 
+mod standby;
+
 use super::phone::{Phone, Sip};
 use super::speech::{says, service};
 use super::{Centre, append, carrier, phones, prompt, site};
@@ -129,15 +131,16 @@ impl Centre {
 fn a_person_is_connected_without_accept_and_early_media_is_no_answer() {
     let (centre, mut customer, mut agent) = centre("record = true");
     centre.run_campaign("progressive", json!({}), 1);
+    assert!(agent.answers().header("Call-Info").ends_with(";answer-after=0"));
     let invite = customer.expect("INVITE");
     customer.reply(&invite, "183 Session Progress", &customer.sdp("sendrecv"));
     customer.audio.send_to(&invite.0);
     says(&customer, CALLER);
     until("more than a greeting and a pause", || (customer.samples().len() > 10_000).then_some(()));
-    assert!(!agent.has("INVITE") && !invite.0.contains("answer-after"));
+    assert!(!has_heard(&agent, CALLER) && !has_heard(&customer, AGENT) && !invite.0.contains("answer-after"));
     customer.picks_up(&invite);
     says(&customer, CALLER);
-    assert!(agent.answers().header("Call-Info").ends_with(";answer-after=0"));
+    centre.first(1, "claims");
     customer.audio.wire().hertz = CALLER;
     customer.hears(&[AGENT]);
     agent.hears(&[CALLER]);
@@ -161,8 +164,8 @@ fn the_agent_is_heard_beside_the_announcement_and_nothing_is_recorded_before_its
     let centre = Centre::of(site);
     centre.ready(1);
     centre.run_campaign("progressive", json!({ "on_machine": "connect" }), 1);
-    customer.answers();
     agent.answers();
+    customer.answers();
     customer.hears(&[AGENT, NOTICE]);
     agent.hears(&[CALLER, NOTICE]);
     agent.hangs_up();
@@ -175,8 +178,9 @@ fn the_agent_is_heard_beside_the_announcement_and_nothing_is_recorded_before_its
 
 #[test]
 fn a_call_stops_ringing_when_the_last_agent_pauses() {
-    let (centre, mut customer, _agent) = centre("");
-    centre.run_campaign("progressive", json!({}), 1);
+    let (centre, mut customer, mut agent) = centre("");
+    centre.run_campaign("predictive", json!({}), 1);
+    agent.answers();
     customer.rings();
     centre.act(1, &json!({ "act": "pause", "reason": "break" }));
     customer.expect("CANCEL");
@@ -199,20 +203,21 @@ fn a_mailbox_that_starts_late_gets_the_message_after_its_greeting() {
 
 #[test]
 fn an_abandoned_call_hears_who_called_and_can_opt_out_also_of_manual_calls() {
-    let (centre, mut customer, mut agent) = centre("");
+    let (centre, mut customer, _agent) = centre("");
+    // Nothing connects the softphone of seat 2.
+    centre.act(1, &json!({ "act": "pause", "reason": "break" }));
+    centre.ready(2);
     centre.run_campaign("progressive", json!({ "on_machine": "connect" }), 1);
     customer.answers();
-    agent.rings();
     is_played(&customer, NAME);
     is_played(&customer, DIGIT);
     customer.presses("9");
     is_played(&customer, CONFIRMED);
     assert!(centre.has_listed(1));
-    agent.expect("CANCEL");
     customer.is_hung_up_on();
     centre.has_result(1, "abandoned");
     assert_eq!(centre.connect_rate(1), Value::Null);
-    let seat = centre.seat(1);
+    let seat = centre.seat(2);
     assert!(seat["presence"] == "not_responding" && seat["claims"] == json!([]), "{seat}");
     let refused = centre.desk(1, "lines/hotline/calls", &json!({ "id": "a", "number": "(212) 555-0101" }));
     assert!(refused.status >= 400 && refused.text.contains("do-not-call"), "{}", refused.text);
@@ -243,10 +248,11 @@ fn a_machine_is_hung_up_on_and_never_reaches_an_agent() {
     let (centre, mut customer, mut agent) = centre("");
     customer.audio.wire().hertz = CALLER;
     centre.run_campaign("progressive", json!({}), 1);
+    agent.answers();
     customer.answers();
     customer.is_hung_up_on();
     centre.has_result(1, "machine");
-    assert!(!agent.has("INVITE") && centre.contacts().is_empty());
+    assert!(!has_heard(&agent, CALLER) && !has_heard(&customer, AGENT) && centre.contacts().is_empty());
 }
 
 #[test]
@@ -411,9 +417,10 @@ mod nightly {
 
     #[test]
     fn a_machine_gets_its_message_after_the_greeting() {
-        let (centre, mut customer, _agent) = centre("");
+        let (centre, mut customer, mut agent) = centre("");
         customer.audio.wire().hertz = CALLER;
         centre.run_campaign("progressive", json!({ "on_machine": "leave_message", "machine_message": { "recording": "bill" } }), 1);
+        agent.answers();
         customer.answers();
         centre.has_result(1, "message_left");
         until("a long greeting", || (customer.samples().len() > 40_000).then_some(()));
@@ -442,8 +449,9 @@ mod nightly {
 
     #[test]
     fn a_call_rings_for_its_ring_time() {
-        let (centre, mut customer, _agent) = centre("");
+        let (centre, mut customer, mut agent) = centre("");
         centre.run_campaign("progressive", json!({}), 1);
+        agent.answers();
         let (invite, began) = (customer.expect("INVITE"), Instant::now());
         customer.reply(&invite, "180 Ringing", "");
         customer.expect("CANCEL");
@@ -498,8 +506,8 @@ mod nightly {
         let centre = Centre::of(dialling_site("", &(carrier(&customer) + &phones(&[agent.uri(), colleague.uri()]))));
         centre.ready(1);
         centre.run_campaign("progressive", json!({ "on_machine": "connect" }), 1);
-        customer.answers();
         agent.answers();
+        customer.answers();
         customer.hears(&[AGENT]);
         centre.ready(2);
         centre.act(1, &json!({ "act": "transfer", "claim": centre.first(1, "claims")["claim"], "to": { "seat": "2" } }));
@@ -531,8 +539,9 @@ mod nightly {
 
     #[test]
     fn an_erasure_stops_the_ringing_and_leaves_no_number() {
-        let (centre, mut customer, _agent) = centre("");
+        let (centre, mut customer, mut agent) = centre("");
         centre.run_campaign("progressive", json!({}), 1);
+        agent.answers();
         customer.rings();
         let conversation = centre.conversation();
         let erased = centre.post("customers/tel%3A%2B12125550101/erase", &json!({}));

@@ -2,7 +2,7 @@
 
 use super::path::closed;
 use super::phone::Phone;
-use super::{Centre, QUEUES, append, carrier, phones, prompt, site};
+use super::{Centre, QUEUES, append, carrier, phones, prompt, site, story};
 use crate::serve::configured::Site;
 use crate::support::sip::{AGENT, CALLER, COLLEAGUE, Listener, frames_with, until};
 use serde_json::json;
@@ -27,8 +27,45 @@ fn an_agent_who_hangs_up_during_the_announcement_ends_their_own_call() {
     agent.hears(&[NOTICE]);
     agent.hangs_up();
     customer.is_hung_up_on();
-    centre.told("ended agent");
+    assert!(centre.told("ended not_connected").iter().any(|line| line == "ended agent"));
     assert!(centre.seat(1)["presence"] == "ready" && !colleague.has("INVITE"));
+}
+
+#[test]
+fn an_agent_sees_who_calls_and_cancels_the_callback_of_a_caller_who_got_through() {
+    let [mut carrier_end, mut agent] = [CALLER, AGENT].map(Phone::new);
+    let site = site("callback_key = '1'\ndial = ['+1555*']", &(carrier(&carrier_end) + &phones(&[agent.uri()])));
+    site.edit("policy.toml", "callback_again_after = '1s'", "callback_again_after = '1h'\nwrap_up = '10min'");
+    for name in ["callback-done", "goodbye"] {
+        prompt(&site, &format!("prompts/en/{name}"), 0.0, 20);
+    }
+    let centre = Centre::of(site);
+    let mut first = centre.call();
+    centre.told("queued");
+    first.presses("1");
+    first.is_hung_up_on();
+    let callback = centre.conversation();
+    centre.ready(1);
+    agent.answers();
+    let invite = carrier_end.expect("INVITE");
+    carrier_end.reply(&invite, "486 Busy", "");
+    agent.is_hung_up_on();
+
+    let mut second = centre.call();
+    let invite = agent.answers();
+    assert!(invite.header("From").starts_with("\"Wei (phone)\" <sip:+15550123@"), "{}", invite.0);
+    second.hears(&[AGENT]);
+    second.hangs_up();
+    agent.is_hung_up_on();
+    let own = centre.conversations().into_iter().find(|id| *id != callback).expect("the second call");
+    until("the wrap-up", || story(&centre.items(&own)).contains(&"ended customer".to_owned()).then_some(()));
+    let ask =
+        |method, seat| centre.node.admin_request(method, &format!("/v1/desk/calls/{own}/callback"), centre.token(seat), "", "");
+    assert_eq!(ask("DELETE", 2).status, 404);
+    assert_eq!(ask("GET", 1).json()["waiting"], true);
+    assert_eq!(ask("DELETE", 1).status, 204);
+    assert_eq!(ask("GET", 1).json()["waiting"], false);
+    assert_eq!(story(&centre.items(&callback)).last().map(String::as_str), Some("ended cancelled"));
 }
 
 #[test]

@@ -81,7 +81,8 @@ fn a_display_name_stays_text_and_a_withheld_number_is_not_kept() {
     centre.ready(1);
     let local = "\"<b>王\\\"</b>;tag=x, \\\u{7}<sip:a@b>\" <sip:%2B1555%0d%0aX:0123@carrier.example>;tag=wei".to_owned();
     let mut caller = centre.call_from(Phone { local, ..Phone::new(CALLER) });
-    assert!(agent.rings().header("From").starts_with("<sip:+15550100@127.0.0.1"));
+    let invite = agent.rings();
+    assert!(invite.header("From").starts_with("\"b 王  /b  tag=x,  sip:a@b  (phone)\" <sip:+15550100@127.0.0.1"), "{}", invite.0);
     assert_eq!(centre.told("queued")[0], "started \n<b>王\"</b>;tag=x, <sip:a@b>");
     caller.hangs_up();
     let _private = dial(&centre.node, Phone::new(CALLER), "Privacy: id\r\nP-Asserted-Identity: <tel:+15550123>\r\n");

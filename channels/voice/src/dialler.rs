@@ -27,6 +27,7 @@ pub(crate) struct Dialler {
     trunk: Option<(usize, bool)>,
     is_at_most_once: bool,
     asks_auto_answer: bool,
+    display_name: String,
 }
 
 pub(crate) struct Route {
@@ -58,6 +59,7 @@ impl Dialler {
             trunk: None,
             is_at_most_once,
             asks_auto_answer,
+            display_name: String::new(),
         }
     }
 
@@ -84,6 +86,11 @@ impl Dialler {
 
     pub(crate) fn with_auto_answer(self, asks_auto_answer: bool) -> Self {
         Self { asks_auto_answer, ..self }
+    }
+
+    /// What a SIP phone shows beside the number. A trunk is not told.
+    pub(crate) fn with_display_name(self, display_name: String) -> Self {
+        Self { display_name, ..self }
     }
 
     fn over_trunks(self, number: &str) -> Self {
@@ -200,6 +207,6 @@ impl Dialler {
 
     fn to_phone(&self, outgoing: Outgoing) -> Route {
         let (media, patience) = (self.line.config.media_to_phone(self.seat), (!self.steps.is_empty()).then_some(PHONE_PATIENCE));
-        Route { outgoing: Outgoing { media, patience, ..outgoing }, trunk: None }
+        Route { outgoing: Outgoing { media, patience, display_name: self.display_name.clone(), ..outgoing }, trunk: None }
     }
 }

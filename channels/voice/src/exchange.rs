@@ -2,6 +2,7 @@
 //!
 //! Lines come, change and go while it runs. Without any, it has no listener, no audio thread and no timer.
 
+use crate::call::standby::Standby;
 use crate::call::{Cause, Msg};
 use crate::config::Config;
 use crate::line::{Line, LineId};
@@ -40,6 +41,7 @@ pub struct Exchange {
     pub challenger: Challenger,
     pub traces: Arc<Traces>,
     pub registrar: Registrar,
+    pub standby: Standby,
     calls: Mutex<BTreeMap<Key, Held>>,
     pub supervisor: ActorRef<()>,
     /// Rung when the sweep may have work.
@@ -147,6 +149,7 @@ impl Exchange {
             host: Arc::new(host),
             registrar: Registrar::open(node.directory()),
             traces: Arc::default(),
+            standby: Standby::default(),
             node,
             lines: RwLock::default(),
             listeners: Mutex::default(),
@@ -472,6 +475,7 @@ impl Exchange {
     /// Ends every call. Waiting callers are called back.
     pub async fn drain(self: Arc<Self>) {
         self.is_finishing.store(true, Ordering::Relaxed);
+        self.standby.close();
         self.calls
             .lock()
             .values()
@@ -488,6 +492,7 @@ impl Exchange {
         self.is_finishing.store(true, Ordering::Relaxed);
         self.is_stopped.store(true, Ordering::SeqCst);
         self.tasks.lock().clear();
+        self.standby.close();
         self.supervisor.stop(None);
         self.listeners().iter().for_each(|listener| listener.stack.stop());
     }

@@ -9,6 +9,7 @@ use std::sync::atomic::AtomicUsize;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tidegate_media::Engine;
+use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::watch;
 
 /// CS3, the usual class of call signalling.
@@ -56,6 +57,9 @@ impl Listener {
         let engine = Engine::start(settings.listen.ip(), stack.advertised, first..=last, silence);
         let engine = engine.inspect_err(|_| stack.stop()).map_err(|error| error.to_string())?;
         let engine = engine.with_inner(settings.inner.as_ref().map(|inner| inner.advertise));
+        // A program that runs on one thread keeps its audio there too, and on its own clock.
+        let runtime = Handle::current();
+        let engine = if runtime.runtime_flavor() == RuntimeFlavor::CurrentThread { engine.on(runtime) } else { engine };
         let (calls, owner, unregistering) = Default::default();
         Ok(Self { settings: Mutex::new(settings.clone()), stack, engine, calls, owner, unregistering })
     }

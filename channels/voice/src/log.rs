@@ -90,7 +90,12 @@ impl Log {
 
     /// False until every node can read outside legs and call records in the log.
     pub(crate) async fn takes_call_details(&self) -> Result<bool, PortError> {
-        Ok(insist(|| self.host.ports.ingress.logic_version(self.tenant)).await? >= since::CALL_DETAILS)
+        self.takes(since::CALL_DETAILS).await
+    }
+
+    /// Whether every node has this version of the deciding code.
+    pub(crate) async fn takes(&self, version: u32) -> Result<bool, PortError> {
+        Ok(insist(|| self.host.ports.ingress.logic_version(self.tenant)).await? >= version)
     }
 
     /// Whether the customer was erased since the call began. What is logged after that gets a new key, and can be read.

@@ -73,7 +73,17 @@ pub fn describe(document: &mut OpenApi) {
             .answer(200, "The call has begun.", Some((JSON, open_object(&[("conversation", any_text())]))))
             .problems(&dialling),
         route(HttpMethod::Get, "/v1/desk/calls", "deskOfferedCalls", "List the calls and callbacks that are offered to an agent")
-            .answer(200, "Their conversations.", Some((JSON, open_object(&[("offered", list(any_text(), 1_024))])))),
+            .answer(
+                200,
+                "Their conversations. While `campaign_running`, a campaign may be `dialling` for this agent, who then gets a call without an offer.",
+                Some((JSON, open_object(&[("offered", list(any_text(), 1_024)), ("campaign_running", switch()), ("dialling", switch())]))),
+            ),
+        route(HttpMethod::Get, "/v1/desk/calls/{conversation}/callback", "deskGetCallback", "Ask whether a customer still waits for a callback")
+            .says("For the customer of a conversation that the agent serves or wraps up.")
+            .answer(200, "Whether a callback is `waiting` in another conversation.", Some((JSON, open_object(&[("waiting", switch())])))),
+        route(HttpMethod::Delete, "/v1/desk/calls/{conversation}/callback", "deskCancelCallback", "Cancel a callback that a customer no longer needs")
+            .answer(204, "The customer waits for no callback.", None)
+            .problems(&["already-open"]),
         route(HttpMethod::Get, "/v1/desk/calls/{conversation}", "deskCallState", "Get the state of a call that the agent is in")
             .says("Read it before each `connect`: the credentials in `ice_servers` expire.")
             .answer(200, "Whether this agent is `muted`, the customer is `held`, and an `outside` number is in the call.", Some((JSON, with_ice(&state))))

@@ -1,6 +1,6 @@
 //! How campaigns place calls: checks an attempt against its line's limits, and starts the call of a logged one.
 
-use crate::call::{self, Campaign, Opening, Origin};
+use crate::call::{self, Campaign, Opening, Origin, standby};
 use crate::campaign::{Mode, Script};
 use crate::config::is_number;
 use crate::exchange::Exchange;
@@ -76,9 +76,16 @@ async fn place(exchange: Arc<Exchange>, line: Arc<Line>, attempt: OutboundAttemp
     let (number, name) = (attempt.address.clone(), attempt.attributes.get("name").cloned().unwrap_or_default());
     let script = Script::check(&line, attempt)?;
     // Nobody is called before there is something to say to them.
-    let clips = tokio::time::timeout(SYNTHESIS_MAX, script.clips(&line)).await;
+    let clips = tokio::time::timeout(SYNTHESIS_MAX, script.clips(&line));
+    let needs_agents = matches!(script.mode, Mode::Progressive | Mode::Predictive);
+    let has_agents = async { !needs_agents || standby::connect_agents(&exchange, &line, log.conversation).await };
+    let (clips, has_agents) = tokio::join!(clips, has_agents);
     let clips = clips.map_err(|_| unavailable("the speech service is too slow"))??;
-    let has_waited = script.mode == Mode::Ai || script.settings.audio().any(|(_, audio)| matches!(audio, Audio::Text(_)));
+    if !has_agents {
+        return Err(FULL);
+    }
+    let has_waited =
+        needs_agents || script.mode == Mode::Ai || script.settings.audio().any(|(_, audio)| matches!(audio, Audio::Text(_)));
     if has_waited && log.is_listed(&line, &number).await.map_err(|_| unavailable("the do-not-call list cannot be read"))? {
         return Err(NotStarted::OptedOut);
     }

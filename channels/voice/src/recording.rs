@@ -36,8 +36,6 @@ const ATTEMPTS: usize = 20;
 const PAUSE: Duration = Duration::from_millis(500);
 /// The pauses before the attempts to transcribe a voicemail.
 const TRANSCRIBE_AFTER_S: [u64; 3] = [0, 5, 30];
-/// The text of the item that marks a lost recording.
-const LOST: &str = "lost";
 /// The operation in a line's health that stands for storing audio. A line uses the others for registration and speech.
 const STORING: Operation = Operation::Claim;
 
@@ -236,9 +234,15 @@ fn not_stored(error: &BlobError) -> String {
     }
 }
 
-/// Notes in the transcript that audio is missing. Every release can read a pause with a cause.
+/// Notes in the transcript that audio is missing. Until every node is upgraded, only the line's health says so.
 async fn mark_lost(log: &Log) {
-    if let Err(error) = log.event(CallEvent::RecordingPaused, SeatId::NONE, LOST).await {
+    let marked = async {
+        if log.takes(CallEvent::RecordingLost.since()).await? {
+            log.event(CallEvent::RecordingLost, SeatId::NONE, "").await?;
+        }
+        Ok::<_, PortError>(())
+    };
+    if let Err(error) = marked.await {
         tracing::warn!(tenant = %log.tenant, ?error, "a lost recording could not be marked");
     }
 }
@@ -306,7 +310,7 @@ pub(crate) async fn recover(log: &Log, view: &CallView, items: &[TranscriptItem]
         found => found.unwrap_or_default(),
     };
     let is_event = |item: &TranscriptItem, wanted| matches!(item.item, Item::Call { event, .. } if event == wanted);
-    let is_marked = items.iter().any(|item| is_event(item, CallEvent::RecordingPaused) && *item.body == *LOST.as_bytes());
+    let is_marked = items.iter().any(|item| is_event(item, CallEvent::RecordingLost));
     // Without room, the dead node could not save drafts.
     let mut has_gap = items.iter().any(|item| is_event(item, CallEvent::RecordingStarted)) && !has_room(log, DRAFT_SECONDS).await;
     let mut has_message = false;

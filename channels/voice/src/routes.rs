@@ -25,7 +25,7 @@ use tidegate_model::call::{CallEvent, CallView};
 use tidegate_model::input::SeatAct;
 use tidegate_model::output::{Item, Presence};
 use tidegate_model::port::{AgentGrant, BlobError, CustomerGrant, PortError};
-use tidegate_model::{ConversationId, SeatId, TenantId};
+use tidegate_model::{ConversationId, ReasonName, SeatId, TenantId};
 
 pub const BODY_BYTES_MAX: usize = 32 << 10;
 
@@ -38,6 +38,7 @@ pub fn routes(exchange: Arc<Exchange>) -> Router {
         .route("/v1/desk/lines/{line}/calls", routing::post(dial))
         .route("/v1/desk/calls", routing::get(offered))
         .route("/v1/desk/calls/{conversation}", routing::get(state).post(command))
+        .route("/v1/desk/calls/{conversation}/callback", routing::get(has_callback).delete(cancel_callback))
         .route("/v1/desk/calls/{conversation}/audio/{n}", routing::get(audio))
         .route("/v1/web/call", routing::get(may_call).post(start_web_call).delete(end_web_call))
         .with_state(exchange)
@@ -213,7 +214,36 @@ async fn offered(State(exchange): Shared, headers: HeaderMap) -> Answer {
             offered.push(format!("{:032x}", offer.conversation.0));
         }
     }
-    Ok(Json(json!({ "offered": offered })))
+    let campaigns = exchange.node.ringing(agent.tenant).await.map_err(port)?;
+    let is_dialling = campaigns.iter().any(|campaign| campaign.agents.contains(&agent.seat));
+    Ok(Json(json!({ "offered": offered, "campaign_running": !campaigns.is_empty(), "dialling": is_dialling })))
+}
+
+/// The callback that the customer of one of the agent's conversations still waits for.
+async fn other_callback(exchange: &Exchange, id: &str, headers: &HeaderMap) -> Result<Option<(Log, CallView)>, Problem> {
+    let agent = exchange.host.agent(headers).await?;
+    let conversation = conversation(id)?;
+    if !exchange.host.serves(&agent, conversation).await.map_err(port)? {
+        return Err(unknown());
+    }
+    let view = exchange.node.other_callback(agent.tenant, conversation).await.map_err(port)?;
+    Ok(view.map(|view| (Log::new(exchange, agent.tenant, view.account, view.conversation), view)))
+}
+
+async fn has_callback(State(exchange): Shared, Path(id): Path<String>, headers: HeaderMap) -> Answer {
+    Ok(Json(json!({ "waiting": other_callback(&exchange, &id, &headers).await?.is_some() })))
+}
+
+async fn cancel_callback(State(exchange): Shared, Path(id): Path<String>, headers: HeaderMap) -> Result<StatusCode, Problem> {
+    let Some((log, view)) = other_callback(&exchange, &id, &headers).await? else { return Ok(StatusCode::NO_CONTENT) };
+    if view.node.is_none() || view.owner().is_none() {
+        sweep::cancel(&log, &view, ReasonName::of("no_reply_needed")).await.map_err(port)?;
+        exchange.host.ports.ingress.catch_up(log.tenant).await.map_err(port)?;
+    }
+    if log.view(0).await.map_err(port)?.contact == view.contact {
+        return Err(Problem::of("already-open", "a colleague is calling this customer back now; try again in a moment"));
+    }
+    Ok(StatusCode::NO_CONTENT)
 }
 
 async fn state(State(exchange): Shared, Path(id): Path<String>, headers: HeaderMap) -> Answer {

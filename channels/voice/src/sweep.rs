@@ -174,8 +174,8 @@ async fn ring(exchange: &Arc<Exchange>, key @ (tenant, conversation): Key) {
     }
 }
 
-/// Ends a callback that cannot be dialled, which frees its agent.
-async fn cancel(log: &Log, view: &CallView, reason: ReasonName) -> Result<(), PortError> {
+/// Ends a callback that cannot or need not be dialled, which frees its agent.
+pub(crate) async fn cancel(log: &Log, view: &CallView, reason: ReasonName) -> Result<(), PortError> {
     if !log.takes_call_details().await? {
         return Ok(());
     }

@@ -14,7 +14,7 @@ import { MailOverlays } from "./mail";
 import { startNotifications } from "./notify";
 import { CustomerPanel } from "./panel";
 import { HistoryDialog } from "./panel/history";
-import { MicrophoneBanner, Phone } from "./phone";
+import { DiallingBanner, MicrophoneBanner, Phone } from "./phone";
 import { registerCommands } from "./state/commands";
 import { connect, disconnect, linkState, refusal } from "./state/connection";
 import { isDetailsOpen, isInboxShown, phonePane, selected } from "./state/screen";
@@ -67,6 +67,7 @@ export default function Inbox({ isActive }: { isActive: boolean }): VNode {
         {!gone && <Bar isActive={isActive} />}
         {!gone && <VideoBar />}
         {isActive && !gone && <MicrophoneBanner />}
+        {!gone && <DiallingBanner />}
         {isActive && (gone ? <Gone state={gone} /> : <Columns />)}
       </div>
       <div class="desk-overlays">

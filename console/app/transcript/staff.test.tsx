@@ -136,7 +136,7 @@ test("WeChat's own transcript is marked, and the customer's next words are not",
 
 test("a lost recording is told apart from a pause", () => {
   const paused = { kind: "call", event: "recording_paused" };
-  const [pause, loss] = show(numbered({ ...paused, text: "" }, { ...paused, text: "lost" })).texts("[data-n]");
+  const [pause, loss] = show(numbered({ ...paused, text: "" }, { ...paused, event: "recording_lost" })).texts("[data-n]");
   expect(pause).toContain("Recording paused");
   expect(loss).toContain("The recording could not be stored");
 });

@@ -104,7 +104,7 @@ function entriesOf(props: StaffItemsProps): Entry[] {
     const isRefusedFile = item.kind === "undelivered" && item.why === "content" && items.some(({ n, file }) => n === item.of && file);
     const text = isRefusedFile ? t("undelivered-file") : eventText(item, { agent, queue: queueName });
     const hasAudio = !item.erased && (item.kind === "voicemail" || (item.event === "recording_started" && !item.seat));
-    const isLostRecording = item.event === "recording_paused" && item.text === "lost";
+    const isLostRecording = item.event === "recording_lost";
     const tone = isLostRecording || FAILURES.includes(item.kind) ? "bad" : WARNINGS.includes(item.kind) ? "warn" : undefined;
     const revision = item.kind === "voicemail" ? undefined : lastEnd;
     const extra = hasAudio && fetchAudio && <AudioButton key={lastReturn} revision={revision} load={() => fetchAudio(item)} label={shared("play")} failure={t("no-audio")} />;

@@ -74,10 +74,18 @@ pub mod internal {
     pub use crate::tenant::ai_changes::ai_timelines;
     pub use crate::tenant::behaviours::{EndedContact, Progress, Unfinished, Walk};
     pub use crate::tenant::behaviours::{behaviour_progress, ended_contact, unfinished_behaviours};
-    pub use crate::tenant::campaign::{attempt, campaign_pacer, campaigns, is_campaign_contact, whole_ledger};
+    pub use crate::tenant::campaign::{attempt, campaign_pacer, campaigns, is_campaign_contact, ringing, whole_ledger};
     pub use crate::tenant::capacity::free_units;
     pub use crate::tenant::identity::holders_of;
     pub use crate::tenant::mail::mail_accounts;
+
+    /// The callback that a conversation's customer waits for in another conversation.
+    pub fn other_callback(
+        tenant: &crate::Tenant,
+        conversation: tidegate_model::ConversationId,
+    ) -> Option<tidegate_model::call::CallView> {
+        tenant.other_callback(conversation)
+    }
 
     /// The latest entry that a tenant has begun to handle.
     pub const fn latest_seq(tenant: &crate::Tenant) -> tidegate_model::Seq {

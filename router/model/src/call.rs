@@ -47,6 +47,8 @@ pub enum CallEvent {
     Forwarded,
     /// A menu has collected digits, or asked a back end. The text has one `label: value` on each line, for agents.
     Collected,
+    /// The call's recording could not be stored, in whole or in part.
+    RecordingLost,
 }
 
 impl CallEvent {
@@ -67,11 +69,16 @@ impl CallEvent {
         Self::OutsideEnded,
         Self::Forwarded,
         Self::Collected,
+        Self::RecordingLost,
     ];
 
     /// The first version of the deciding code that takes this event. Older nodes cannot read it, so check before logging one.
     pub const fn since(self) -> u32 {
-        if self as u8 <= Self::Speech as u8 { CALLS_SINCE } else { crate::internal::since::CALL_DETAILS }
+        match self {
+            Self::RecordingLost => crate::internal::since::LOST_RECORDINGS,
+            _ if self as u8 <= Self::Speech as u8 => CALLS_SINCE,
+            _ => crate::internal::since::CALL_DETAILS,
+        }
     }
 
     /// A short name for programs.
@@ -92,6 +99,7 @@ impl CallEvent {
             Self::OutsideEnded => "outside_ended",
             Self::Forwarded => "forwarded",
             Self::Collected => "collected",
+            Self::RecordingLost => "recording_lost",
         }
     }
 

@@ -68,8 +68,8 @@ impl<'a> Task<'a> {
 
     /// The first version of the deciding code that takes this command.
     pub const fn since(&self) -> u32 {
-        if matches!(self.action, TaskAction::Attempt(_)) {
-            return crate::internal::since::CAMPAIGNS;
+        if let TaskAction::Attempt(step) = self.action {
+            return step.0.since();
         }
         if matches!(self.action, TaskAction::ForceCancel { .. }) {
             return crate::internal::since::FORCED_CANCEL;

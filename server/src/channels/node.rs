@@ -4,8 +4,10 @@ use std::path::PathBuf;
 use std::sync::{Arc, OnceLock, Weak};
 use tidegate_channels::internal::{CampaignRecords, Node, OtherShards};
 use tidegate_core::Tenant;
+use tidegate_core::internal::{other_callback, ringing};
 use tidegate_model::call::CallView;
 use tidegate_model::input::ContactRequest;
+use tidegate_model::internal::campaign::Ringing;
 use tidegate_model::policy::{AI_SKILL, Queue};
 use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::wire::{Refused, Request, Service, ServiceId};
@@ -107,6 +109,22 @@ impl Node for ThisNode {
 
     fn calls(&self, tenant: TenantId) -> BoxFuture<Result<Vec<CallView>, PortError>> {
         Box::pin(self.cells.of(tenant).query(tenant, |machine| machine.calls()))
+    }
+
+    fn ringing(&self, tenant: TenantId) -> BoxFuture<Result<Vec<Ringing>, PortError>> {
+        Box::pin(self.cells.of(tenant).query(tenant, ringing))
+    }
+
+    fn other_callback(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Result<Option<CallView>, PortError>> {
+        Box::pin(self.cells.of(tenant).query(tenant, move |machine| other_callback(machine, conversation)))
+    }
+
+    fn queue_name(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Option<String>> {
+        let name = self.cells.of(tenant).query(tenant, move |machine| {
+            let own = machine.contact_status(conversation)?.queue();
+            machine.base_policy()?.queues.iter().find(|queue| QueueName::of(&queue.name) == own).map(|queue| queue.name.clone())
+        });
+        Box::pin(async move { name.await.ok().flatten() })
     }
 
     fn outbound_queue(&self, tenant: TenantId, account: AccountId, seat: SeatId) -> BoxFuture<QueueName> {

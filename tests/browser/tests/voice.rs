@@ -2,6 +2,7 @@
 
 pub(crate) mod devices;
 mod lines;
+mod notices;
 mod outside;
 mod relay;
 #[path = "../../support/sip.rs"]

@@ -73,7 +73,7 @@ fn a_filling_quota_is_announced_and_a_lost_recording_is_marked() {
     until("the quota", || line_status(&centre).to_string().contains("about 0 more days").then_some(()));
     let lost = call();
     assert!(
-        lost.ends_with(&["recording_started", "recording_paused lost", "ended served", "ended customer"].map(str::to_owned)),
+        lost.ends_with(&["recording_started", "recording_lost", "ended served", "ended customer"].map(str::to_owned)),
         "{lost:?}"
     );
     let line = line_status(&centre);

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use tokio::io::Interest;
 use tokio::io::unix::AsyncFd;
-use tokio::runtime::Runtime;
+use tokio::runtime::{Handle, Runtime};
 
 /// Ports that other programs may have, before a call gives up.
 const ATTEMPTS_MAX: usize = 64;
@@ -28,6 +28,8 @@ type Free = Arc<Mutex<VecDeque<u16>>>;
 /// Audio has threads of its own, so that a busy listener causes no jitter.
 pub struct Engine {
     runtime: Option<Runtime>,
+    /// Where the rooms run.
+    handle: Handle,
     bind: IpAddr,
     advertised: IpAddr,
     inner: Option<IpAddr>,
@@ -78,7 +80,16 @@ impl Engine {
         // Nodes on one machine start in different places.
         free.rotate_left(crate::random() as usize % total.max(1));
         let free = Arc::new(Mutex::new(free));
-        Ok(Self { runtime: Some(runtime), bind, advertised, inner: None, dscp: DSCP_TELEPHONY, free, total, silence })
+        let handle = runtime.handle().clone();
+        Ok(Self { runtime: Some(runtime), handle, bind, advertised, inner: None, dscp: DSCP_TELEPHONY, free, total, silence })
+    }
+
+    /// Runs the rooms on another runtime and by its clock, without threads of their own.
+    #[must_use]
+    pub fn on(mut self, handle: Handle) -> Self {
+        self.runtime.take().into_iter().for_each(Runtime::shutdown_background);
+        self.handle = handle;
+        self
     }
 
     /// Sets the address at which peers on our side of a NAT reach the ports.
@@ -133,7 +144,7 @@ impl Engine {
     /// An empty room. `events` is called on an audio thread, and must not block.
     pub fn room(&self, events: impl Fn(Event) + Send + 'static) -> Room {
         let (room, task) = Room::open(self.silence, Box::new(events));
-        self.runtime.as_ref().map(|runtime| runtime.spawn(task));
+        self.handle.spawn(task);
         room
     }
 }

@@ -103,11 +103,16 @@ thread_local! {
     static DATAGRAM: RefCell<[u8; 2_048]> = const { RefCell::new([0; 2_048]) };
 }
 
+/// The runtime's clock, which its timers follow too.
+fn now() -> Instant {
+    tokio::time::Instant::now().into_std()
+}
+
 impl Room {
     pub(crate) fn open(silence: Duration, events: Box<dyn Fn(Event) + Send>) -> (Self, impl Future<Output = ()>) {
         let (sender, commands) = mpsc::channel(COMMANDS_MAX);
         let task = async move {
-            let (check, timer) = (Instant::now() + CHECK, Box::pin(tokio::time::sleep(CHECK)));
+            let (check, timer) = (now() + CHECK, Box::pin(tokio::time::sleep(CHECK)));
             let (legs, recorded, recording, samples, voices) = Default::default();
             let mut mixer =
                 Mixer { commands, events, legs, silence, recorded, recording, tick: None, check, timer, samples, voices };
@@ -137,8 +142,8 @@ impl Room {
     pub async fn add(&self, id: LegId, link: Link) {
         let add = move |mixer: &mut Mixer| {
             let link = match link {
-                Link::Rtp(port, host) => Stream::new(port, host, Instant::now()).map(|stream| Connected::Rtp(Box::new(stream))),
-                Link::Browser(browser) => Connection::new(browser, Instant::now()).map(|new| Connected::Browser(Box::new(new))),
+                Link::Rtp(port, host) => Stream::new(port, host, now()).map(|stream| Connected::Rtp(Box::new(stream))),
+                Link::Browser(browser) => Connection::new(browser, now()).map(|new| Connected::Browser(Box::new(new))),
                 Link::Virtual { listens } => Ok(Connected::Virtual { listens }),
             };
             match link {
@@ -167,6 +172,24 @@ impl Room {
         self.run(replace).await;
     }
 
+    /// Moves a leg with its connection to another room, where it has the number `new` and hears nobody.
+    pub async fn move_leg(&self, id: LegId, to: &Self, new: LegId) {
+        let (sender, taken) = oneshot::channel();
+        self.run(move |mixer| drop(sender.send(mixer.legs.extract_if(.., |leg| leg.id == id).next()))).await;
+        let leg = taken.await.ok().flatten();
+        let add = move |mixer: &mut Mixer| match leg {
+            Some(mut leg) => {
+                leg.id = new;
+                leg.hears.clear();
+                leg.playlist.clear();
+                leg.playout = Playout::default();
+                mixer.legs.push(leg);
+            }
+            None => (mixer.events)(Event::Lost(new)),
+        };
+        to.run(add).await;
+    }
+
     /// Follows the new description of a peer with plain G.711.
     pub async fn set_remote(&self, id: LegId, remote: Remote) {
         self.set_media(id, Agreement::of(remote)).await;
@@ -174,7 +197,7 @@ impl Room {
 
     /// Follows what was agreed with a SIP peer.
     pub async fn set_media(&self, id: LegId, agreement: Agreement) {
-        self.with_stream(id, move |stream| stream.agree(agreement, Instant::now())).await;
+        self.with_stream(id, move |stream| stream.agree(agreement, now())).await;
     }
 
     /// Takes a SIP peer's audio from these hosts too. `is_listed` is called on an audio thread, and must not block.
@@ -185,7 +208,7 @@ impl Room {
     /// Reports a key that came in SIP as [`Event::Key`], unless the same press has come with the audio.
     pub async fn signalled_key(&self, id: LegId, key: char) {
         let report = move |mixer: &mut Mixer| {
-            if let Some(key) = mixer.leg(id).and_then(|leg| leg.keypad.signalled(key, Instant::now())) {
+            if let Some(key) = mixer.leg(id).and_then(|leg| leg.keypad.signalled(key, now())) {
                 (mixer.events)(Event::Key(id, key));
             }
         };
@@ -202,7 +225,7 @@ impl Room {
     /// For how long a leg has sent neither RTP nor RTCP.
     pub async fn silent_for(&self, id: LegId) -> Option<Duration> {
         let (sender, answer) = oneshot::channel();
-        self.with_stream(id, move |stream| sender.send(stream.heard.elapsed()).unwrap_or_default()).await;
+        self.with_stream(id, move |stream| sender.send(now() - stream.heard).unwrap_or_default()).await;
         answer.await.ok()
     }
 
@@ -210,7 +233,7 @@ impl Room {
     pub async fn restart_media_timeout(&self, id: LegId) {
         let restart = |leg: &mut Leg| {
             if let Connected::Rtp(stream) = &mut leg.link {
-                stream.heard = Instant::now();
+                stream.heard = now();
                 leg.is_reported_lost = false;
             }
         };
@@ -308,7 +331,7 @@ impl Mixer {
             let Some(command) = command else { return Poll::Ready(()) };
             command(self);
         }
-        let now = Instant::now();
+        let now = self::now();
         DATAGRAM.with_borrow_mut(|datagram| (0..self.legs.len()).for_each(|at| self.read_socket(at, datagram, context, now)));
         let due = self.keep_time(now).into();
         if self.timer.deadline() != due {

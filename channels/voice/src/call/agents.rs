@@ -11,6 +11,7 @@ use crate::line::Line;
 use crate::log::number;
 use crate::{bot, recording, registrar, sip};
 use serde_json::json;
+use std::sync::Arc;
 use std::time::Duration;
 use tidegate_media::{LegId, Link, Play};
 use tidegate_model::call::{CallAgent, CallEvent};
@@ -25,7 +26,7 @@ use tokio::time::Instant;
 const BOT_DONE: &str = "done";
 /// The mark after a voicemail that an agent listens to.
 const PLAYED: &str = "played";
-const ACCEPT_KEY: char = '1';
+pub(super) const ACCEPT_KEY: char = '1';
 const ACCEPT_PROMPTS: usize = 4;
 /// Longer than the time between the RTCP reports of a muted phone.
 const CUT_OFF_SILENCE: Duration = Duration::from_secs(8);
@@ -51,6 +52,15 @@ pub struct Party {
     pub is_muted: bool,
     /// When to give up on its audio.
     pub deadline: Option<Instant>,
+}
+
+/// Whether a mailbox might answer in the agent's place.
+pub(super) fn must_confirm(line: &Line, seat: SeatId) -> bool {
+    line.config.phone(seat).is_some_and(|phone| phone.confirm.unwrap_or_else(|| phone.has_public_number()))
+}
+
+pub(super) fn accept_prompt(line: &Line) -> Vec<Play> {
+    line.config.prompts.play(line.config.settings.language, &". accept . . ".repeat(ACCEPT_PROMPTS))
 }
 
 impl Call {
@@ -135,12 +145,7 @@ impl Call {
                 self.room.add(leg, Link::Virtual { listens: true }).await;
                 Kind::Bot(self.open_bot(&line, leg, agent.seat, &bot.url), None)
             } else if has_phone {
-                let from = if is_number(&self.number) { &self.number } else { line.config.caller_id() };
-                self.find_route(
-                    leg,
-                    Dialler::phone(&self.slot.exchange, &line, agent.seat, from).with_auto_answer(self.wants_auto_answer()),
-                );
-                Kind::Phone { connection: Some(Box::new(Connection::new(&line, CallDirection::Outbound, from, ""))) }
+                Kind::Phone { connection: Some(Box::new(self.connect_phone(&line, agent.seat, leg).await)) }
             } else if !agent.has_accepted || self.stage == Stage::Dialling(Dialling::Playback) {
                 continue;
             } else if !agent.is_ai {
@@ -153,11 +158,32 @@ impl Call {
                 self.hand_over(agent, None, HandOver::Failure).await?;
                 continue;
             };
-            let is_connected = matches!(kind, Kind::Assistant(_));
+            let is_connected = match &kind {
+                Kind::Phone { connection } => connection.as_ref().is_some_and(|phone| phone.is_answered()),
+                kind => matches!(kind, Kind::Assistant(_)),
+            };
             let deadline = Some(deadline).filter(|_| agent.has_accepted && !is_connected);
             self.parties.push(Party { agent, leg, kind, is_connected, is_muted: false, deadline });
         }
         Ok(())
+    }
+
+    /// Takes over a phone that stands by for a campaign's call, or else rings it.
+    async fn connect_phone(&mut self, line: &Arc<Line>, seat: SeatId, leg: LegId) -> Connection {
+        let exchange = Arc::clone(&self.slot.exchange);
+        let key = (self.log.tenant, seat);
+        if !self.awaits_first_agent() {
+            exchange.standby.hang_up(key).await;
+        } else if let Some(connection) = exchange.standby.take(key, self.room.clone(), leg, self.sip_events(leg)).await {
+            return connection;
+        }
+        let queue = exchange.node.queue_name(self.log.tenant, self.log.conversation).await;
+        let caller = if self.name.is_empty() { &self.number } else { &self.name };
+        let shown = queue.map_or_else(|| self.name.clone(), |queue| format!("{caller} ({queue})").trim_start().to_owned());
+        let from = if is_number(&self.number) { &self.number } else { line.config.caller_id() };
+        let dialler = Dialler::phone(&exchange, line, seat, from).with_auto_answer(self.wants_auto_answer());
+        self.find_route(leg, dialler.with_display_name(shown));
+        Connection::new(line, CallDirection::Outbound, from, "")
     }
 
     /// The phone on which the agent has dialled. It hears the ringing as early media, and is answered when the customer answers.
@@ -171,15 +197,9 @@ impl Call {
         self.on_connected(leg).await
     }
 
-    /// Whether a mailbox might answer in the agent's place.
-    fn must_confirm(&self, seat: SeatId) -> bool {
-        let line = self.newest_line();
-        line.config.phone(seat).is_some_and(|phone| phone.confirm.unwrap_or_else(|| phone.has_public_number()))
-    }
-
     async fn ask_to_accept(&mut self, leg: LegId) {
-        let (config, deadline) = (&self.line.config, self.connect_by());
-        self.room.play(leg, config.prompts.play(config.settings.language, &". accept . . ".repeat(ACCEPT_PROMPTS))).await;
+        let deadline = self.connect_by();
+        self.room.play(leg, accept_prompt(&self.line)).await;
         self.party(leg).into_iter().for_each(|party| party.deadline = Some(deadline));
     }
 
@@ -201,7 +221,7 @@ impl Call {
                 }
             }
             sip::Event::Answered if is_connected => {}
-            sip::Event::Answered if self.must_confirm(agent.seat) => self.ask_to_accept(leg).await,
+            sip::Event::Answered if must_confirm(&self.newest_line(), agent.seat) => self.ask_to_accept(leg).await,
             sip::Event::Answered => self.on_connected(leg).await?,
             // A caller who asked for an agent and has not heard one yet is owed another.
             sip::Event::Ended(sip::End::HungUp)
@@ -225,7 +245,12 @@ impl Call {
                 purpose => purpose == Some(Purpose::Transfer),
             };
             if !is_transfer {
-                let Some(colleague) = self.successor() else { return self.end(Cause::Agent).await };
+                let Some(colleague) = self.successor() else {
+                    // A caller who has heard no agent yet is owed another.
+                    let is_phone = self.connection(leg).is_some_and(|phone| phone.is_answered());
+                    let is_owed = is_phone && self.stage == Stage::Queue && !self.audio.was_live && !self.is_agents_call();
+                    return if is_owed { self.give_up_on(leg).await } else { self.end(Cause::Agent).await };
+                };
                 return if self.leave_to(agent, colleague).await? { Ok(()) } else { self.give_up_on(leg).await };
             }
             if let Some(Party { kind: Kind::Phone { connection }, is_connected, .. }) = self.party(leg) {

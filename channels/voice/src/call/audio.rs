@@ -16,6 +16,8 @@ pub struct State {
     pub is_in_intro: bool,
     /// The customer and an agent are connected, even if on hold.
     pub is_bridged: bool,
+    /// They have heard each other at some time.
+    pub was_live: bool,
     pub is_held: bool,
     pub is_held_by_phone: bool,
     /// A consulted colleague speaks to the customer too.
@@ -104,6 +106,7 @@ impl Call {
             drop(self.talk.advice.take());
             self.hush().await;
         }
+        self.audio.was_live |= is_bridged && !self.audio.is_held;
         if is_bridged {
             self.introduce_assistant();
         }

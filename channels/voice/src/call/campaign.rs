@@ -23,6 +23,8 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 /// The leg that listens to the greeting.
 pub(super) const DETECTOR: LegId = LegId(u32::MAX);
 const CONNECT: Duration = Duration::from_millis(CONNECT_WITHIN.0);
+/// From bridging a call until the agent's voice leaves the node, with a jitter buffer in between.
+const AUDIO_DELAY: Duration = Duration::from_millis(100);
 /// An agent who had less time to connect is not at fault.
 const AGENT_TIME_MIN: Duration = Duration::from_millis(800);
 /// The ring time starts when the phone rings, or this long after dialling.
@@ -104,7 +106,8 @@ impl Call {
         self.log.host.ports.ingress.is_staffed(self.log.tenant, self.line.account.account, script.attempt.queue).await.ok()
     }
 
-    /// Stops the ringing once the last agent has paused or left, because an answer could only be abandoned.
+    /// Stops the ringing once the last agent has paused or left, because an answer could only be abandoned. A progressive call does not
+    /// wait for that: see `standby`.
     pub(super) async fn cancel_without_agents(&mut self) -> Step {
         let is_ringing = self.stage == Stage::Campaign(Phase::Ringing);
         let was_staffed = self.campaign.as_ref().is_some_and(|campaign| campaign.was_staffed);
@@ -239,8 +242,8 @@ impl Call {
         let (Some(waiting), now) = (&mut campaign.waiting, Instant::now()) else { return Ok(()) };
         let known = waiting.agent;
         waiting.agent = self.view.owner().map(|owner| known.filter(|(seat, _)| *seat == owner.seat).unwrap_or((owner.seat, now)));
-        let is_late = now > waiting.until;
-        let Some((leg, is_ai)) = connected else { return if is_late { self.abandon().await } else { Ok(()) } };
+        let until = waiting.until;
+        let Some((leg, is_ai)) = connected else { return if now > until { self.abandon().await } else { Ok(()) } };
         (campaign.waiting, campaign.result) = (None, None);
         self.room.remove(DETECTOR).await;
         if is_ai {
@@ -251,7 +254,7 @@ impl Call {
         self.introduce(if is_ai { "ai-call ." } else { "" }).await;
         self.say("").await;
         self.share_intro(leg).await;
-        if is_late {
+        if now + AUDIO_DELAY > until {
             self.route().await?;
             self.log.attempt(AttemptAct::Late).await?;
         }

@@ -1,11 +1,13 @@
 //! A [`Connection`]: one party's SIP dialog, the routes that are left to try for it, and what its call record needs.
 
 use crate::config::Trunk;
-use crate::dialler::Dialler;
+use crate::dialler::{Dialler, Route};
 use crate::line::Line;
 use crate::sip;
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_media::{LegId, Port, Room};
 use tidegate_model::internal::CallDirection;
 use tokio::time::Instant;
 
@@ -77,6 +79,53 @@ impl Connection {
 
     pub(crate) fn summary(&self) -> sip::Summary {
         self.dialog.as_ref().map_or_else(|| self.last_attempt.clone(), sip::Leg::summary)
+    }
+
+    /// Makes the call over a route. Its audio comes from the host that is returned.
+    pub(crate) fn dial(
+        &mut self,
+        (dialler, route): (Dialler, Route),
+        port: &Port,
+        events: impl Fn(sip::Event) + Send + Sync + 'static,
+    ) -> IpAddr {
+        let host = route.outgoing.flow.host();
+        let stack = &self.line.listener.stack;
+        let session = stack.session(host, port.address().port(), route.outgoing.media.clone());
+        self.dialog = Some(stack.dial(route.outgoing, session, events));
+        self.trunk = route.trunk;
+        self.dialler = Some(dialler);
+        host
+    }
+
+    /// Notes an event of its dialog. After a failure for which another route is worth trying, it gives its dialler back.
+    pub(crate) fn follow(&mut self, event: &sip::Event) -> Option<Dialler> {
+        if let sip::Event::Media(agreement) = event {
+            self.held_unprobed_since = (!agreement.sends() || !agreement.receives()).then(Instant::now);
+        }
+        match event {
+            _ if self.is_answered() || self.direction == CallDirection::Inbound => {}
+            sip::Event::Ringing => self.progress = Progress::Ringing,
+            sip::Event::Media(_) => self.progress = Progress::EarlyMedia,
+            sip::Event::Answered => self.progress = Progress::Answered(Instant::now()),
+            sip::Event::Ended(end) => {
+                let has_rung = self.progress != Progress::Trying;
+                let summary = self.summary();
+                let dialler = self.dialler.take_if(|dialler| dialler.failed(*end, has_rung, summary.provisional))?;
+                self.last_attempt = summary;
+                self.dialog = None;
+                self.progress = Progress::Trying;
+                return Some(dialler);
+            }
+            _ => {}
+        }
+        None
+    }
+
+    /// Lets its leg of a room take audio from any of its trunk's hosts.
+    pub(crate) async fn allow_trunk_hosts(&self, room: &Room, leg: LegId) {
+        let Some(networks) = self.trunk().map(|trunk| trunk.networks.clone()) else { return };
+        let egress = self.line.config.egress.clone();
+        room.allow_hosts(leg, move |host| egress.allows(host) && networks.iter().any(|own| own.contains(&host))).await;
     }
 
     /// Answers an incoming call, unless it is answered.

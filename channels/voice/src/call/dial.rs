@@ -2,7 +2,7 @@
 
 use super::agents::Kind;
 use super::caller::{Dialling, Phase, Stage};
-use super::connection::{Connection, Failure, Progress};
+use super::connection::{Connection, Failure};
 use super::{CUSTOMER, Call, Cause, Msg, PhoneCall, Step};
 use crate::dialler::{Dialler, Route};
 use crate::sip;
@@ -47,21 +47,18 @@ impl Call {
             return self.on_sip(leg, sip::Event::Ended(last.map_or(sip::End::Unreachable, sip::End::Refused))).await;
         };
         let Some(port) = self.line.port() else { return self.on_sip(leg, sip::Event::Ended(sip::End::Failed)).await };
-        let (host, events) = (route.outgoing.flow.host(), self.sip_events(leg));
-        if let Some(connection) = self.connection(leg) {
-            let session = connection.line.listener.stack.session(host, port.address().port(), route.outgoing.media.clone());
-            connection.dialog = Some(connection.line.listener.stack.dial(route.outgoing, session, events));
-            (connection.trunk, connection.dialler) = (route.trunk, Some(dialler));
+        let events = self.sip_events(leg);
+        if let Some(host) = self.connection(leg).map(|connection| connection.dial((dialler, route), &port, events)) {
+            self.add_rtp(leg, port, host).await;
         }
-        self.add_rtp(leg, port, host).await;
         Ok(())
     }
 
     pub(super) async fn add_rtp(&mut self, leg: LegId, port: Port, host: std::net::IpAddr) {
         self.room.add(leg, Link::Rtp(port, host)).await;
-        let trunk = self.connection(leg).and_then(|own| Some((own.trunk()?.networks.clone(), own.line.config.egress.clone())));
-        if let Some((networks, egress)) = trunk {
-            self.room.allow_hosts(leg, move |host| egress.allows(host) && networks.iter().any(|own| own.contains(&host))).await;
+        let room = self.room.clone();
+        if let Some(connection) = self.connection(leg) {
+            connection.allow_trunk_hosts(&room, leg).await;
         }
     }
 
@@ -75,25 +72,10 @@ impl Call {
 
     pub(super) async fn on_sip(&mut self, leg: LegId, event: sip::Event) -> Step {
         let Some(connection) = self.connection(leg) else { return Ok(()) };
-        if let sip::Event::Media(agreement) = &event {
-            connection.held_unprobed_since = (!agreement.sends() || !agreement.receives()).then(Instant::now);
-        }
-        match &event {
-            _ if connection.is_answered() || connection.direction == CallDirection::Inbound => {}
-            sip::Event::Ringing => connection.progress = Progress::Ringing,
-            sip::Event::Media(_) => connection.progress = Progress::EarlyMedia,
-            sip::Event::Answered => connection.progress = Progress::Answered(Instant::now()),
-            sip::Event::Ended(end) => {
-                let (has_rung, provisional) = (connection.progress != Progress::Trying, connection.summary().provisional);
-                if let Some(dialler) = connection.dialler.take_if(|dialler| dialler.failed(*end, has_rung, provisional)) {
-                    (connection.last_attempt, connection.dialog, connection.progress) =
-                        (connection.summary(), None, Progress::Trying);
-                    self.room.remove(leg).await;
-                    self.find_route(leg, dialler);
-                    return Ok(());
-                }
-            }
-            _ => {}
+        if let Some(dialler) = connection.follow(&event) {
+            self.room.remove(leg).await;
+            self.find_route(leg, dialler);
+            return Ok(());
         }
         match event {
             sip::Event::Media(agreement) => self.room.set_media(leg, agreement).await,

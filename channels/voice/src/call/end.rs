@@ -122,6 +122,8 @@ impl Call {
             self.end_attempt(result).await?;
         }
         let was_ringing = matches!(self.stage, Stage::Dialling(Dialling::Ringing | Dialling::EarlyMedia));
+        // The agent may hang up during the announcement.
+        let is_unheard = was_ringing || (cause == Cause::Agent && self.stage == Stage::Queue && !self.audio.was_live);
         match (cause, owner.filter(|agent| !agent.is_ai)) {
             (Cause::Shutdown | Cause::Failed, _) if !self.is_web => {
                 sweep::rescue(&self.slot.exchange, &self.log, Some(&self.line), &self.log.view(0).await?).await?
@@ -129,7 +131,7 @@ impl Call {
             (_, Some(agent)) if was_ringing && self.view.is_callback => {
                 self.log.command(agent.seat, SeatAct::CallbackMissed { claim: agent.offer.claim() }).await?;
             }
-            (_, Some(agent)) if was_ringing && self.is_outbound_contact().await => {
+            (_, Some(agent)) if is_unheard && self.is_outbound_contact().await => {
                 // The cause first: the desk reads no further than the contact's end.
                 self.log_end(&records, said).await?;
                 let exit = Closing::NotConnected(ReasonName::of(unconnected.slug()));

@@ -2,7 +2,8 @@
 //!
 //! After every message it derives who hears whom from its state (`audio`), so no order of events leaves a wrong bridge.
 //! `caller` is the way through menu and queue, `agents` connects whoever has the contact, `commands` is what desks ask, and `talk`
-//! is speech. `dial` makes SIP legs, and `outside` and `refer` transfer calls. `campaign` is a campaign's call.
+//! is speech. `dial` makes SIP legs, and `outside` and `refer` transfer calls. `campaign` is a campaign's call,
+//! and `standby` connects agents' phones before it is dialled.
 //! `reachable` sees to it that no caller is left alone.
 //! The actor may wait for the log; SIP and audio go on in their own tasks meanwhile.
 
@@ -23,6 +24,7 @@ mod outside;
 mod reachable;
 mod record;
 mod refer;
+pub(crate) mod standby;
 mod survey;
 mod talk;
 mod voicemail;
@@ -119,6 +121,8 @@ pub enum Msg {
     /// The transcript has items up to this number.
     Woken(u32),
     Tick,
+    /// A progressive call has lost its agent. The reply says whether this one was still ringing, and is now cancelled.
+    CancelIfRinging(oneshot::Sender<bool>),
     Sip(LegId, sip::Event),
     /// The next route to a peer that is to be called, if one is left.
     Routed(LegId, Box<(Dialler, Option<Route>)>),
@@ -167,6 +171,8 @@ struct Call {
     /// What the caller has asked for so far.
     request: ContactRequest,
     number: String,
+    /// The customer's name, as their network or the campaign's row gives it.
+    name: String,
     language: Language,
     /// None until the customer is dialled.
     customer: Option<Connection>,
@@ -286,6 +292,7 @@ impl Actor for CallActor {
             saver: None,
             is_web,
             number,
+            name: String::new(),
             slot,
             line,
             me,
@@ -315,6 +322,7 @@ impl Call {
     async fn take(&mut self, message: Msg) -> Step {
         match message {
             Msg::Begin(origin, name, reply) => {
+                self.name.clone_from(&name);
                 let begun = self.begin(*origin, &name).await?;
                 self.is_over |= begun.is_err();
                 let _nobody_waits = reply.send(begun);
@@ -322,6 +330,13 @@ impl Call {
             Msg::Woken(n) if n <= self.n => return Ok(()),
             Msg::Look | Msg::Woken(_) => self.look(0).await?,
             Msg::Tick => self.on_tick().await?,
+            Msg::CancelIfRinging(reply) => {
+                let is_ringing = self.stage == Stage::Campaign(caller::Phase::Ringing);
+                if is_ringing {
+                    self.end(Cause::Agent).await?;
+                }
+                let _nobody_waits = reply.send(is_ringing);
+            }
             Msg::Sip(leg, event) if leg == self.customer_dialog => self.on_sip(CUSTOMER, event).await?,
             Msg::Sip(CUSTOMER, _) => {}
             Msg::Sip(leg, event) => self.on_sip(leg, event).await?,
@@ -529,6 +544,7 @@ impl Call {
             return Ok(());
         }
         (self.is_erased, self.has_room_for_message, self.number) = (true, false, String::new());
+        self.name.clear();
         let is_pointless =
             matches!(self.stage, Stage::Voicemail(_) | Stage::Campaign(_) | Stage::Dialling(caller::Dialling::AwaitsAgent));
         if is_pointless { self.end(Cause::Erased).await } else { Ok(()) }

@@ -17,6 +17,7 @@ import { CallDock } from "./bar";
 import { showCampaignCalls } from "./campaign";
 import { DEVICES, DevicesDialog } from "./devices";
 import { DIAL, DialDialog } from "./dial";
+import { watchDialling } from "./dialling";
 import { watchIncoming } from "./incoming";
 import { lines, loadLines } from "./lines";
 import { t } from "./messages";
@@ -24,6 +25,8 @@ import { OUTSIDE, OutsideDialog } from "./outside";
 
 export { wasAudioLate } from "./audio";
 export { CallBar } from "./bar";
+export { CallbackBar } from "./callback";
+export { DiallingBanner } from "./dialling";
 
 const mayDial = (): boolean => lines.value.some((line) => line.dials);
 const usesHeadset = (): boolean => !!video.value || lines.value.some((line) => !line.has_phone);
@@ -56,6 +59,7 @@ export function Phone(): VNode {
   useDeskSetting(loadLines);
   useEffect(startAudio, []);
   useEffect(watchIncoming, []);
+  useEffect(watchDialling, []);
   useEffect(showCampaignCalls, []);
   useCommands(() => [
     isDeskTenantShown() && mayDial() && { label: t("dial-title"), icon: PhoneIcon, run: () => openDialog(DIAL) },

@@ -1,7 +1,7 @@
 // A head start for calls that come without Accept. A campaign's call is abandoned unless its audio connects in about a second.
 //
 // The audio connects on assignment, before anything is drawn, and stays muted until the transcript confirms the call.
-// Between a campaign's calls, the microphone stays open and the next offer is ready. Nothing is sent until there is a call.
+// While a campaign dials for the agent, and between its calls, the microphone stays open and the next offer is ready. Nothing is sent until there is a call.
 
 import { computed, effect, signal, untracked } from "@preact/signals";
 import { Softphone } from "../../lib/softphone";
@@ -13,6 +13,7 @@ import { intent } from "../state/screen";
 import { chats, invitations, isAway, offers, presence } from "../state/store";
 import type { Frame, Offer } from "../state/types";
 import { send } from "./control";
+import { isDialling } from "./dialling";
 import { activeCall, lines } from "./lines";
 
 /** How long the microphone stays open for a campaign's next call. */
@@ -78,6 +79,9 @@ export function standBy(onFailure: (error: unknown) => void): () => void {
     effect(() => {
       const chat = chats.value.find(activeCall);
       if (chat?.isCampaignCall.value && sameId(chat.conversation, automatic)) expectsCall.value = true;
+    }),
+    effect(() => {
+      if (isDialling.value && lines.value.some((line) => line.dials && !line.has_phone)) expectsCall.value = true;
     }),
     effect(() => (expectsCall.value && isFree.value ? untracked(() => keepSpare(onFailure)) : undefined)),
   ];

@@ -18,7 +18,7 @@ import { mentionSource } from "../list/mentions";
 import { MailItem } from "../mail";
 import { withMerged } from "../mail/thread";
 import { Linked } from "../panel/linked";
-import { CallBar, fetchAudio } from "../phone";
+import { CallBar, CallbackBar, fetchAudio } from "../phone";
 import { CampaignBar } from "../phone/campaign";
 import { discardUnsent, lastClosed, reopenLast, retryUnsent } from "../state/actions";
 import { type Chat, sameId } from "../state/chat";
@@ -129,6 +129,7 @@ export function Thread({ chat }: { chat: Chat }): VNode {
       <Header chat={chat} />
       <CallBar chat={chat} />
       <CampaignBar chat={chat} />
+      <CallbackBar chat={chat} />
       <Handover chat={chat} />
       <VideoPanel chat={chat} />
       <Body chat={chat} />

@@ -16,7 +16,8 @@ use alloc::vec::Vec;
 use tidegate_matcher::market::{SeatSlot, TicketSlot};
 use tidegate_model::input::Inbound;
 use tidegate_model::internal::campaign::{ATTEMPTS_MAX, Attempt, AttemptAct, AttemptKey, AttemptResult, AttemptStage, Mode};
-use tidegate_model::output::{Item, LimitKind, Refusal, Rescind};
+use tidegate_model::internal::since;
+use tidegate_model::output::{Item, LimitKind, Presence, Refusal, Rescind};
 use tidegate_model::record::{Exit, Face};
 use tidegate_model::task::Task;
 use tidegate_model::{AccountId, ClaimId, ContactId, ConversationId, NodeId, QueueName, ReasonName, SeatId, Timestamp};
@@ -29,6 +30,7 @@ pub(super) enum Change {
     Answered { agent: Option<Agent>, data: Option<Item> },
     Late,
     End(AttemptResult),
+    Unreachable { seat: u32 },
 }
 
 /// The agent for an attempt, with the request that puts its contact in their queue.
@@ -92,6 +94,10 @@ impl Tenant {
             },
             (AttemptAct::Late, _) if attempt.answered_at.is_some() => Ok(Change::Late),
             (AttemptAct::End(result), _) => Ok(Change::End(result)),
+            (AttemptAct::Unreachable { seat }, _) => {
+                let is_ready = |slot: &u32| self.seats.get(*slot).is_some_and(|seat| seat.open && !self.is_on_call(seat));
+                self.seat_slot(seat).filter(is_ready).map(|seat| Change::Unreachable { seat }).ok_or(Refusal::Unfit)
+            }
             _ => Err(Refusal::Unfit),
         }
     }
@@ -135,7 +141,19 @@ impl Tenant {
         let (asked, queue) = self.request_of(campaign, attempt.account).ok()?;
         let kept = self.seat_slot(attempt.seat).and_then(|slot| self.seats.get(slot));
         let kept = kept.filter(|seat| seat.open && seat.engaged.is_empty()).map(|seat| seat.id);
-        Some(Agent { seat: kept.or_else(|| campaign.pacer.agent_for(self, plan, queue))?, asked })
+        let seat = kept.or_else(|| campaign.pacer.agent_for(self, plan, queue)).or_else(|| self.pausing_agent(attempt))?;
+        Some(Agent { seat, asked })
+    }
+
+    /// An agent who has paused too late for their progressive call to be cancelled. The pause waits for that call.
+    fn pausing_agent(&self, attempt: &Attempt) -> Option<SeatId> {
+        if self.version < since::STANDBY || attempt.mode != Mode::Progressive {
+            return None;
+        }
+        let held = self.campaigns.held.iter().filter(|(_, campaign)| **campaign == attempt.key.campaign);
+        let mut held = held.filter_map(|(seat, _)| self.seats.get(self.seat_slot(*seat)?));
+        held.find(|seat| seat.linked && seat.engaged.is_empty() && matches!(seat.presence, Presence::Paused { .. }))
+            .map(|seat| seat.id)
     }
 
     /// An answered call that waits, with an agent who has come free for it.
@@ -211,6 +229,7 @@ impl Tenant {
             }
             Change::Late => self.count_abandoned(id),
             Change::End(result) => self.end_attempt(id, result),
+            Change::Unreachable { seat } => self.present(seat, Presence::NotResponding),
         }
         if change.needs_conversation() {
             self.rearm(slot);

@@ -104,11 +104,17 @@ impl Tenant {
 
     /// Whether a caller already waits for a callback in another conversation. O(callbacks).
     pub(super) fn has_other_callback(&self, id: ConversationId, customer: CustomerId) -> bool {
+        self.version >= since::CALL_DETAILS && self.calls.has(id) && self.callback_beside(id, customer).is_some()
+    }
+
+    fn callback_beside(&self, id: ConversationId, customer: CustomerId) -> Option<u32> {
         let is_other = |slot: &u32| self.conversations.get(*slot).is_some_and(|c| c.customer == customer && c.id != id);
-        self.version >= since::CALL_DETAILS
-            && self.calls.has(id)
-            && !customer.is_none()
-            && self.beside.callbacks.keys().any(is_other)
+        if customer.is_none() { None } else { self.beside.callbacks.keys().copied().find(is_other) }
+    }
+
+    pub(crate) fn other_callback(&self, id: ConversationId) -> Option<CallView> {
+        let customer = self.conversations.get(self.conversation_slot(id)?)?.customer;
+        self.call_at(self.callback_beside(id, customer)?)
     }
 
     /// `request` is the account's own, whatever the opening hours.

@@ -16,8 +16,9 @@ use serde::{Deserialize, Serialize};
 use tidegate_matcher::market::SeatSlot;
 use tidegate_model::internal::campaign::{
     ATTEMPTS_MAX, Attempt, AttemptResult, AttemptStage, CAMPAIGNS_MAX, CONNECT_WITHIN, CampaignAct, CampaignId, CampaignView, Mode,
-    Pacing, RING_MAX, unpack_serials,
+    Pacing, RING_MAX, Ringing, unpack_serials,
 };
+use tidegate_model::internal::since;
 use tidegate_model::output::{Chain, LimitKind, Refusal};
 use tidegate_model::{AccountId, ClaimId, ConversationId, Millis, QueueName, SeatId, Timestamp};
 
@@ -163,6 +164,21 @@ pub fn campaigns(tenant: &Tenant, now: Timestamp) -> Vec<CampaignView> {
         attempts: of.attempts().copied().collect(),
     };
     tenant.campaigns.all.iter().map(view).collect()
+}
+
+/// The campaigns that dial for agents now, or may do so soon. O(their attempts + their number × agents).
+pub fn ringing(tenant: &Tenant) -> Vec<Ringing> {
+    let is_ready = |seat: &SeatId| tenant.seat_slot(*seat).and_then(|slot| tenant.seats.get(slot)).is_some_and(|seat| seat.open);
+    let view = |(id, campaign): (&CampaignId, &Campaign)| {
+        let mut view = Ringing::default();
+        view.is_running = campaign.pacing.is_running && matches!(campaign.pacing.mode, Mode::Progressive | Mode::Predictive);
+        view.calls = campaign.ringing().copied().collect();
+        if !view.calls.is_empty() {
+            view.agents = view.calls.iter().map(|call| call.seat).filter(is_ready).chain(tenant.plan_holds(*id)).collect();
+        }
+        (view.is_running || !view.calls.is_empty()).then_some(view)
+    };
+    tenant.campaigns.all.iter().filter(|_| tenant.version >= since::STANDBY).filter_map(view).collect()
 }
 
 /// The unsettled attempt that a conversation was made for.

@@ -3,7 +3,7 @@
 use crate::scenario::{Floor, PLAIN, PUSH, WEB};
 use AttemptAct::{Answered, Dial, End, Late, Skip};
 use AttemptResult::*;
-use tidegate_core::internal::{attempt, campaigns};
+use tidegate_core::internal::{attempt, campaigns, ringing};
 use tidegate_model::call::{Call, CallEvent};
 use tidegate_model::input::{Admin, ContactRequest, InboundAct, Input, SeatAct, TransferTo};
 use tidegate_model::internal::campaign::*;
@@ -191,6 +191,24 @@ fn an_answered_call_gets_the_next_agent_or_is_abandoned_after_two_seconds() {
     step(floor, 1, Late);
     step(floor, 1, End(Abandoned));
     assert_eq!((view(floor).abandoned, final_result(floor, 1), floor.offered().len()), (2, Some(Abandoned), 1));
+}
+
+#[test]
+fn from_version_11_a_pause_waits_for_an_answered_call_and_a_dead_phone_frees_its_agent() {
+    for version in [since::CAMPAIGNS, since::STANDBY] {
+        let is_new = version == since::STANDBY;
+        let floor = &mut centre(Mode::Progressive, 2, "");
+        floor.send(&Input::Admin(Admin::Version(version)));
+        (1..=2).for_each(|row| assert_eq!(begin(floor, row), None));
+        assert_eq!(step(floor, 2, AttemptAct::Unreachable { seat: SeatId(2) }).is_none(), is_new);
+        let seen: Vec<_> = ringing(&floor.tenant).iter().map(|campaign| (campaign.agents.clone(), campaign.surplus())).collect();
+        assert_eq!(seen, if is_new { vec![(vec![SeatId(1)], 1)] } else { vec![] });
+        floor.seat(2, PAUSE);
+        step(floor, 2, End(NoAnswer));
+        floor.seat(1, PAUSE);
+        step(floor, 1, Answered);
+        assert_eq!(of(floor, 1).stage, if is_new { AttemptStage::Talking } else { AttemptStage::Waiting });
+    }
 }
 
 #[test]

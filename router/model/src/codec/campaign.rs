@@ -14,6 +14,7 @@ const SKIP: u8 = 2;
 const ANSWERED: u8 = 3;
 const LATE: u8 = 4;
 const END: u8 = 5;
+const UNREACHABLE: u8 = 6;
 
 impl Writer<'_> {
     pub(super) fn campaign(&mut self, act: &CampaignAct<'_>) {
@@ -57,6 +58,10 @@ impl Writer<'_> {
             AttemptAct::Answered => self.out.push(ANSWERED),
             AttemptAct::Late => self.out.push(LATE),
             AttemptAct::End(result) => self.out.extend([END, result as u8]),
+            AttemptAct::Unreachable { seat } => {
+                self.out.push(UNREACHABLE);
+                self.u64(seat.0);
+            }
         }
     }
 }
@@ -92,6 +97,7 @@ impl<'a> Reader<'a> {
             ANSWERED => AttemptAct::Answered,
             LATE => AttemptAct::Late,
             END => AttemptAct::End(self.one_of(AttemptResult::ALL)?),
+            UNREACHABLE => AttemptAct::Unreachable { seat: SeatId(self.u64()?) },
             _ => return Err(CodecError::Field { offset }),
         })
     }

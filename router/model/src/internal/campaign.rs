@@ -143,6 +143,11 @@ pub enum AttemptAct {
     Late,
     /// The result is known.
     End(AttemptResult),
+    /// The phone of an agent for whom the campaign dials did not connect. They get no calls until they are ready again.
+    Unreachable {
+        /// The agent.
+        seat: SeatId,
+    },
 }
 
 /// A change to an outbound campaign. Its content is private to Tidegate.
@@ -172,6 +177,11 @@ impl AttemptAct {
     /// The content of a logged step.
     pub const fn of(step: AttemptStep) -> Self {
         step.0
+    }
+
+    /// The first version of the deciding code that takes it.
+    pub const fn since(self) -> u32 {
+        if matches!(self, Self::Unreachable { .. }) { super::since::STANDBY } else { super::since::CAMPAIGNS }
     }
 
     /// The act as a channel submits it. `data` is the task data of a contact that it begins, and may be empty.
@@ -334,4 +344,23 @@ pub struct CampaignView {
     pub has_queue: bool,
     /// Its unsettled attempts, by serial number.
     pub attempts: Vec<Attempt>,
+}
+
+/// A progressive or predictive campaign's unanswered calls, and the agents who would take them.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct Ringing {
+    /// Whether the campaign may still dial.
+    pub is_running: bool,
+    /// Oldest first.
+    pub calls: Vec<Attempt>,
+    /// Those who are kept for one call, and then the others in the order in which they would be chosen.
+    pub agents: Vec<SeatId>,
+}
+
+impl Ringing {
+    /// How many progressive calls have lost their agent.
+    pub fn surplus(&self) -> usize {
+        self.calls.iter().filter(|call| call.mode == Mode::Progressive).count().saturating_sub(self.agents.len())
+    }
 }

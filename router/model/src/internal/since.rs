@@ -128,3 +128,8 @@ pub const HAND_OVER_PROMISES: u32 = 11;
 pub const FACTS: u32 = 11;
 /// Customers' voice messages are transcribed. It changes no decision.
 pub const VOICE_TRANSCRIPTS: u32 = 11;
+/// Agents' phones are connected before a campaign dials for them, and a progressive call that is answered as its agent pauses still
+/// reaches that agent.
+pub const STANDBY: u32 = 11;
+/// A call's transcript says when its recording could not be stored. It changes no decision.
+pub const LOST_RECORDINGS: u32 = 11;

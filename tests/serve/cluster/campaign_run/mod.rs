@@ -7,7 +7,7 @@ use crate::serve::campaigns::Client;
 use crate::support::run::tidegate;
 use crate::support::sip::{Program, tone, until, write_wav};
 use crate::voice::{LOOPBACK, line, metric};
-use carrier::{ANSWER_MS_MAX, ANSWER_MS_MIN, Callee, Event, FAILS_AFTER_MS, INBOUND_EVERY_MS, INBOUND_TALK_S, Peer, callers};
+use carrier::{ANSWER_MS_MAX, ANSWER_MS_MIN, Callee, Ear, FAILS_AFTER_MS, INBOUND_EVERY_MS, INBOUND_TALK_S, Peer, callers};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::fs;
@@ -26,18 +26,19 @@ struct Centre {
     seats: Range<u64>,
     carrier: Peer,
     phones: Peer,
+    ear: Ear,
 }
 
 impl Centre {
     fn open(agents: u64) -> Self {
-        let (carrier, phones, seats) = (Peer::carrier(), Peer::agents(), 100..100 + agents);
+        let ear = Ear::open();
+        let (carrier, phones, seats) = (Peer::carrier(&ear), Peer::agents(), 100..100 + agents);
         let mut tables = vec![format!("{LOOPBACK}server = 'sip:127.0.0.1:{}'\n", carrier.port)];
         for seat in seats.clone() {
             tables.push(format!("[[tenant.voice.phone]]\nseat = {seat}\naddress = 'sip:{seat}@127.0.0.1:{}'\n", phones.port));
             tables.push(format!("[[tenant.agent]]\nseat = {seat}\nname = 'Agent {seat}'\nunits = 1\n"));
         }
-        let keys =
-            "queue = 'phone'\ndial = ['+1212*']\nprompts = 'prompts'\nrecordings = { name = 'name.wav', notice = 'notice.wav' }";
+        let keys = "queue = 'phone'\ndial = ['+1212*']\nrecord = true\nprompts = 'prompts'\nrecordings = { name = 'name.wav', notice = 'notice.wav' }";
         let (stand, ()) = Stand::prepared(|files, _| {
             let beside = |name: &str| files[0].with_file_name(name);
             let additions = files.iter().map(|file| (file.clone(), line(keys, &tables.concat())));
@@ -45,14 +46,16 @@ impl Centre {
                 fs::write(&file, fs::read_to_string(&file).expect("read") + &text).expect("written");
             }
             fs::create_dir_all(beside("prompts/en")).expect("a directory");
-            for (name, ms) in [("prompts/en/greeting.wav", 20), ("name.wav", 200), ("notice.wav", 9_000)] {
+            for (name, ms) in
+                [("prompts/en/greeting.wav", 20), ("prompts/en/consent.wav", 1_500), ("name.wav", 200), ("notice.wav", 9_000)]
+            {
                 write_wav(&beside(name), &tone(900.0, 0..ms * 8));
             }
         });
         let follower = (stand.leader() + 1) % 3;
         let token = fs::read_to_string(stand.token_file()).expect("a token").trim().to_owned();
         let centre =
-            Self { api: Client { address: stand.node(follower).address(), token }, stand, follower, seats, carrier, phones };
+            Self { api: Client { address: stand.node(follower).address(), token }, stand, follower, seats, carrier, phones, ear };
         centre.seats.clone().for_each(|seat| centre.command(seat, &json!({ "act": "sign_in" })));
         centre.make_agents_ready();
         centre
@@ -92,6 +95,13 @@ impl Centre {
             });
         }
         state
+    }
+
+    /// For each number that a person answered: when that was, and when they first heard an agent.
+    fn answers(&self) -> BTreeMap<String, (u64, Option<u64>)> {
+        let people = &Callee::Person.number(0, 0)[..6];
+        let answers = self.carrier.events().into_iter().filter(|it| it.what == "answered" && it.number.starts_with(people));
+        answers.map(|answer| (answer.number.clone(), (answer.at_ms, self.ear.first_voice_ms(&answer)))).collect()
     }
 
     fn invites(&self) -> BTreeMap<String, usize> {
@@ -150,7 +160,8 @@ fn check_row(row: &Value, callee: Callee, invites: usize) -> usize {
     lost
 }
 
-fn campaign_with_a_killed_leader(rows: usize, agents: u64) {
+/// Returns how long each person who does not count as abandoned waited for an agent's voice.
+fn campaign_with_a_killed_leader(rows: usize, agents: u64) -> Vec<Option<u64>> {
     let mut centre = Centre::open(agents);
     let few = |callee: Callee, from: usize| (from..from + rows / 50).map(|at| callee.number(4, at)).collect::<Vec<_>>();
     let (asleep, by_key, by_request) = (few(Callee::Invalid, 6_000), few(Callee::OptsOut, 7_000), few(Callee::Person, 8_000));
@@ -207,11 +218,15 @@ fn campaign_with_a_killed_leader(rows: usize, agents: u64) {
         assert_eq!(state["counts"]["results"][result], stored.iter().filter(|row| row["result"] == result).count(), "{result}");
     }
     assert!(metric(&centre.stand.metrics(centre.follower), "tidegate_contacts_exited_total{tenant=\"1\",exit=\"served\"") > 0);
+    let answers = centre.answers();
+    let in_time = stored.iter().filter(|row| row["result"] == "connected" && row["attempts"][0]["detail"].is_null());
+    let waits = in_time.filter_map(|row| answers.get(row["addresses"][0].as_str()?));
+    waits.map(|(answered_ms, heard_ms)| heard_ms.map(|at_ms| at_ms - answered_ms)).collect()
 }
 
 #[test]
 fn a_killed_leader_repeats_no_call_and_breaks_no_rule() {
-    campaign_with_a_killed_leader(100, 20);
+    assert!(campaign_with_a_killed_leader(100, 20).iter().any(Option::is_some), "nobody heard an agent");
 }
 
 mod nightly {
@@ -219,7 +234,12 @@ mod nightly {
 
     #[test]
     fn five_thousand_rows_each_end_with_one_result() {
-        campaign_with_a_killed_leader(5_000, 80);
+        let waits_ms = campaign_with_a_killed_leader(5_000, 80);
+        let mut heard_ms: Vec<_> = waits_ms.iter().flatten().copied().collect();
+        heard_ms.sort_unstable();
+        let [median, p99, longest] = [500, 990, 1_000].map(|at| heard_ms[(heard_ms.len() - 1) * at / 1_000]);
+        println!("{} of {} heard an agent: median {median} ms, p99 {p99} ms, at most {longest} ms", heard_ms.len(), waits_ms.len());
+        assert!(longest <= 2_000 && heard_ms.len() == waits_ms.len(), "a late or silent call does not count as abandoned");
     }
 
     /// The same campaign in the simulator. A silent person is recognised after a second.
@@ -254,17 +274,18 @@ mod nightly {
         centre.api.act(&campaign, "start");
         let state = centre.run_until(&campaign, is_finished);
         let [start, end] = ["started_at", "ended_at"].map(|key| state[key].as_u64().expect("a time"));
-        let events = centre.phones.events();
-        let answers = centre.carrier.events().into_iter().filter(|it| it.what == "answered");
-        let waits_ms: Vec<_> =
-            answers.filter_map(|answer| Some(events.iter().find(|it| it.number == answer.number)?.at_ms - answer.at_ms)).collect();
-        // A phone that rang just too late had no call.
-        let is_call =
-            |it: &&Event| it.at_ms + 25_000 > end || events.iter().any(|other| other.number == it.number && other.what == "ended");
-        let until_end = |what| {
-            events.iter().filter(|it| it.what == what).filter(is_call).map(|it| end - it.at_ms.clamp(start, end)).sum::<u64>()
+        let answers = centre.answers();
+        let waits_ms: Vec<_> = answers.values().filter_map(|(answered_ms, heard_ms)| Some((*heard_ms)? - answered_ms)).collect();
+        let inbound = centre.phones.events();
+        let outbound = centre.carrier.events();
+        let rung = inbound.iter().filter(|it| it.what == "invited" && it.number.starts_with("+12129"));
+        let began =
+            rung.map(|it| (&it.number, it.at_ms)).chain(answers.iter().filter_map(|(number, call)| Some((number, call.1?))));
+        let talked_ms = |(number, began_ms): (&String, u64)| {
+            let ended = inbound.iter().chain(&outbound).find(|it| it.what == "ended" && it.number == *number);
+            ended.map_or(end, |it| it.at_ms).clamp(start, end) - began_ms.clamp(start, end)
         };
-        let occupancy = (until_end("invited") - until_end("ended")) as f64 / (agents * (end - start)) as f64;
+        let occupancy = began.map(talked_ms).sum::<u64>() as f64 / (agents * (end - start)) as f64;
         let [connected, abandoned] = ["connected", "abandoned"].map(|key| state["counts"]["results"][key].as_f64().unwrap_or(0.0));
         println!("{} in {} ms, occupancy {occupancy}; simulated: {expected}", state["counts"], end - start);
         println!(

@@ -22,6 +22,8 @@ pub(crate) struct Outgoing {
     /// URIs.
     pub from: String,
     pub to: String,
+    /// Shown beside `from`, unless it is empty.
+    pub display_name: String,
     pub login: Option<Login>,
     pub call_id: Option<String>,
     pub peers: Peers,
@@ -68,8 +70,22 @@ pub(super) struct Fork {
 
 impl Outgoing {
     pub(crate) fn new(flow: Flow, from: String, to: String, peers: Peers) -> Self {
-        let (login, call_id, route, identity, patience, is_pinned, media) = Default::default();
-        Self { flow, from, to, login, call_id, peers, route, identity, patience, is_pinned, media, asks_auto_answer: false }
+        let (display_name, login, call_id, route, identity, patience, is_pinned, media) = Default::default();
+        Self {
+            flow,
+            from,
+            to,
+            display_name,
+            login,
+            call_id,
+            peers,
+            route,
+            identity,
+            patience,
+            is_pinned,
+            media,
+            asks_auto_answer: false,
+        }
     }
 }
 
@@ -78,6 +94,11 @@ impl Stack {
     pub(crate) fn dial(self: &Arc<Self>, call: Outgoing, session: Session, events: impl Fn(Event) + Send + Sync + 'static) -> Leg {
         let tag = random_text(20);
         let mut route = Route::new(call.flow, &call.from, &tag, &call.to);
+        if !call.display_name.is_empty() {
+            // Some phones do not read escapes.
+            let name = call.display_name.replace(|c: char| c.is_control() || "\"\\<>;".contains(c), " ");
+            route.local = format!("\"{}\" {}", name.trim(), route.local);
+        }
         (route.call_id, route.proxies) = (call.call_id.unwrap_or(route.call_id), call.route);
         let (mut dialog, inbox) = Dialog::new(Arc::clone(self), tag, route, call.peers, session, Box::new(events));
         // Carriers find the account by the contact's user. An IMS login is private, and its public identity is in From.
