@@ -1,6 +1,6 @@
 //! The cryptography that str0m asks for, on ring, the `aes` crate and dimpl. Its own providers need cmake or OpenSSL.
 
-use aes::cipher::{BlockCipherEncrypt, KeyInit};
+use aes::cipher::{BlockCipherEncrypt, InnerIvInit, KeyInit, StreamCipher};
 use ring::{aead, digest, hmac};
 use std::sync::{Arc, OnceLock};
 use std::time::Instant;
@@ -96,7 +96,7 @@ impl Aes128CmSha1_80Cipher for Counter {
     fn encrypt(&mut self, iv: &[u8; 16], input: &[u8], output: &mut [u8]) -> Result<(), CryptoError> {
         let length = input.len().min(output.len());
         output[..length].copy_from_slice(&input[..length]);
-        crate::srtp::apply_key_stream(&self.0, u128::from_be_bytes(*iv), &mut output[..length]);
+        ctr::Ctr128BE::from_core(ctr::CtrCore::inner_iv_init(self.0.clone(), iv.into())).apply_keystream(&mut output[..length]);
         Ok(())
     }
 

@@ -47,7 +47,7 @@ impl<'a> Packet<'a> {
 }
 
 /// The bytes before the payload, if the packet has them all.
-pub(crate) fn header_length(bytes: &[u8]) -> Option<usize> {
+fn header_length(bytes: &[u8]) -> Option<usize> {
     let first = bytes.first().filter(|first| *first >> 6 == 2)?;
     let mut length = 12 + usize::from(first & 15) * 4;
     if first & 0x10 != 0 {

@@ -1,20 +1,27 @@
-//! SRTP and SRTCP (RFC 3711) with keys from SDP (RFC 4568): AES in counter mode, and HMAC-SHA1.
+//! SRTP and SRTCP (RFC 3711) by `rtc-srtp`, with keys from SDP (RFC 4568).
+//!
+//! This module adds what SIP peers need and WebRTC does not: key identifiers, a change of keys, and rollovers that passed unseen.
 
-use crate::rtp::header_length;
-use aes::Aes128;
-use aes::cipher::{BlockCipherEncrypt, KeyInit};
+use crate::rtp::Packet;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use ring::hmac;
-use subtle::ConstantTimeEq;
+use rtc_srtp::context::Context;
+use rtc_srtp::option::{srtcp_replay_protection, srtp_replay_protection};
+use rtc_srtp::protection_profile::ProtectionProfile;
+use std::collections::BTreeMap;
 
-/// Each suite's name, and the bytes of an RTP packet's authentication tag.
-const SUITES: [(&str, u8); 2] = [("AES_CM_128_HMAC_SHA1_80", 10), ("AES_CM_128_HMAC_SHA1_32", 4)];
-const RTCP_TAG_BYTES: usize = 10;
-const RTCP_HEADER: usize = 8;
-const RTCP_IS_ENCRYPTED: u32 = 1 << 31;
-/// Streams of one peer whose packets are remembered against replay.
-const STREAMS_MAX: usize = 32;
+const SUITES: [(&str, ProtectionProfile); 2] = [
+    ("AES_CM_128_HMAC_SHA1_80", ProtectionProfile::Aes128CmHmacSha1_80),
+    ("AES_CM_128_HMAC_SHA1_32", ProtectionProfile::Aes128CmHmacSha1_32),
+];
+const REPLAY_WINDOW: usize = 128;
+const ROLLOVER: u64 = 1 << 16;
+/// Less than half a rollover, so that a context can tell it from a step back.
+const SKIP_STEP: usize = 30_000;
+/// Four days of audio. Skipping further would take too long.
+const SKIP_MAX: u64 = 1 << 24;
+/// Streams of one peer under one key.
+const STREAMS_MAX: usize = 1_024;
 
 /// A master key and salt, with their suite.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -32,36 +39,18 @@ pub(crate) struct Crypto {
     pub(crate) key: Key,
 }
 
-/// The session keys for RTP or for RTCP.
-struct Cipher {
-    aes: Aes128,
-    mac: hmac::Key,
-    salt: u128,
-}
-
-/// The highest index of a stream, and a bit for it and each one before it that has come.
-struct Window {
-    ssrc: u32,
-    highest: u64,
-    seen: u128,
-}
-
-#[derive(Default)]
-struct Windows(Vec<Window>);
-
-/// Protects what we send.
+/// Protects what we send. A stream's first packet must come before its first rollover.
 pub(crate) struct Sender {
     pub(crate) key: Key,
-    rtp: Cipher,
-    rtcp: Cipher,
-    reports: u32,
+    context: Context,
 }
 
 /// Checks and decrypts what a peer sends.
 pub(crate) struct Receiver {
     key: Key,
-    rtp: (Cipher, Windows),
-    rtcp: (Cipher, Windows),
+    context: Context,
+    /// By stream: the highest sequence number, with its rollovers.
+    highest: BTreeMap<u32, u64>,
     /// The key before, until the peer uses this one.
     previous: Option<Box<Self>>,
 }
@@ -84,22 +73,32 @@ impl Key {
         SUITES[usize::from(self.suite)].0
     }
 
-    fn tag_bytes(&self) -> usize {
-        SUITES[usize::from(self.suite)].1.into()
+    fn profile(&self) -> ProtectionProfile {
+        SUITES[usize::from(self.suite)].1
     }
 
-    fn derive<const N: usize>(&self, label: u8) -> [u8; N] {
-        let (key, mut derived): ([u8; 16], _) = (std::array::from_fn(|at| self.secret[at]), [0; N]);
-        apply_key_stream(&Aes128::new(&key.into()), number(&self.secret[16..]) << 16 ^ u128::from(label) << 64, &mut derived);
-        derived
+    fn context(&self) -> Context {
+        let (key, salt) = self.secret.split_at(16);
+        let provider = rtc_srtp::crypto::default_provider().expect("ring is compiled in");
+        let rtp = Some(srtp_replay_protection(REPLAY_WINDOW));
+        let rtcp = Some(srtcp_replay_protection(REPLAY_WINDOW));
+        Context::new(key, salt, self.profile(), rtp, rtcp, provider.crypto()).expect("a key and a salt of the suite's lengths")
     }
 
-    /// For RTP and for RTCP.
-    fn ciphers(&self) -> [Cipher; 2] {
-        [0, 3].map(|label| Cipher {
-            aes: Aes128::new(&self.derive::<16>(label).into()),
-            mac: hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, &self.derive::<20>(label + 1)),
-            salt: number(&self.derive::<14>(label + 2)),
+    /// A packet without the key's identifier, which stands before its tag and is not authenticated.
+    fn without_id(&self, packet: &[u8], tag_bytes: usize) -> Option<Vec<u8>> {
+        let (body, trailer) = packet.split_at(packet.len().checked_sub(tag_bytes + usize::from(self.id_bytes))?);
+        Some([body, &trailer[self.id_bytes.into()..]].concat())
+    }
+
+    /// Empty packets that lead a context from the start of a stream to just before an index. It has no other way to be told.
+    fn lead_up(&self, ssrc: u32, index: u64) -> impl Iterator<Item = (u64, Vec<u8>)> + use<> {
+        let mut sender = Sender::new(*self);
+        (0..index.saturating_sub(REPLAY_WINDOW as u64)).step_by(SKIP_STEP).map(move |at| {
+            let mut packet = Vec::new();
+            Packet { kind: 0, marker: false, sequence: at as u16, timestamp: 0, ssrc, payload: &[] }.write(&mut packet);
+            sender.protect(&mut packet);
+            (at, packet)
         })
     }
 }
@@ -122,65 +121,18 @@ impl Crypto {
     }
 }
 
-impl Cipher {
-    fn apply(&self, ssrc: u32, index: u64, text: &mut [u8]) {
-        apply_key_stream(&self.aes, (self.salt ^ u128::from(index)) << 16 ^ u128::from(ssrc) << 64, text);
-    }
-
-    /// `counter` is RTP's count of rollovers, or RTCP's index.
-    fn sign(&self, packet: &[u8], counter: u32) -> hmac::Tag {
-        let mut context = hmac::Context::with_key(&self.mac);
-        context.update(packet);
-        context.update(&counter.to_be_bytes());
-        context.sign()
-    }
-
-    fn verify(&self, packet: &[u8], counter: u32, tag: &[u8]) -> bool {
-        self.sign(packet, counter).as_ref()[..tag.len()].ct_eq(tag).into()
-    }
-}
-
-impl Windows {
-    /// The index nearest to the stream's highest that ends in this sequence number.
-    fn estimate(&self, ssrc: u32, sequence: u16) -> Option<u64> {
-        let highest = self.0.iter().find(|window| window.ssrc == ssrc)?.highest;
-        highest.checked_add_signed(sequence.wrapping_sub(highest as u16).cast_signed().into())
-    }
-
-    /// Notes an authentic packet. False if it is repeated or too old.
-    fn admit(&mut self, ssrc: u32, index: u64) -> bool {
-        let Some(window) = self.0.iter_mut().find(|window| window.ssrc == ssrc) else {
-            self.0.truncate(STREAMS_MAX - 1);
-            self.0.insert(0, Window { ssrc, highest: index, seen: 1 });
-            return true;
-        };
-        let shift = |bits: u128, by: u64| bits.unbounded_shl(by.min(128) as u32);
-        (window.seen, window.highest) = (shift(window.seen, index.saturating_sub(window.highest)), window.highest.max(index));
-        let new = shift(1, window.highest - index) & !window.seen;
-        window.seen |= new;
-        new != 0
-    }
-}
-
 impl Sender {
     pub(crate) fn new(key: Key) -> Self {
-        let [rtp, rtcp] = key.ciphers();
-        Self { key, rtp, rtcp, reports: 0 }
+        Self { key, context: key.context() }
     }
 
-    /// For a packet with the shortest header. `index` is its sequence number with the rollovers, and must never repeat.
-    pub(crate) fn protect(&self, packet: &mut Vec<u8>, index: u64) {
-        self.rtp.apply(number(&packet[8..12]) as u32, index, &mut packet[12..]);
-        let tag = self.rtp.sign(packet, (index >> 16) as u32);
-        packet.extend(&tag.as_ref()[..self.key.tag_bytes()]);
+    /// A packet that cannot be protected is emptied.
+    pub(crate) fn protect(&mut self, packet: &mut Vec<u8>) {
+        *packet = self.context.encrypt_rtp(packet).unwrap_or_default().into();
     }
 
     pub(crate) fn protect_report(&mut self, packet: &mut Vec<u8>) {
-        self.reports += 1;
-        self.rtcp.apply(number(&packet[4..8]) as u32, self.reports.into(), &mut packet[RTCP_HEADER..]);
-        let counter = self.reports | RTCP_IS_ENCRYPTED;
-        let tag = self.rtcp.sign(packet, counter);
-        packet.extend(counter.to_be_bytes().iter().chain(&tag.as_ref()[..RTCP_TAG_BYTES]));
+        *packet = self.context.encrypt_rtcp(packet).unwrap_or_default().into();
     }
 }
 
@@ -188,81 +140,92 @@ impl Receiver {
     /// Goes on with `current` if the key is the same.
     pub(crate) fn for_key(key: Key, mut current: Option<Box<Self>>) -> Box<Self> {
         current.take_if(|current| current.key == key).unwrap_or_else(|| {
-            let ([rtp, rtcp], previous) = (key.ciphers(), current.map(|mut current| current.previous.take().unwrap_or(current)));
-            Box::new(Self { key, rtp: (rtp, Windows::default()), rtcp: (rtcp, Windows::default()), previous })
+            let previous = current.map(|mut current| current.previous.take().unwrap_or(current));
+            Box::new(Self { key, context: key.context(), highest: BTreeMap::new(), previous })
         })
+    }
+
+    /// The index nearest to the stream's highest that ends in this sequence number.
+    fn estimate(&self, ssrc: u32, sequence: u16) -> Option<u64> {
+        let highest = *self.highest.get(&ssrc)?;
+        highest.checked_add_signed(sequence.wrapping_sub(highest as u16).cast_signed().into())
     }
 
     /// Decrypts in place, and gives the plain packet's length. Nothing for a packet that is forged or repeated.
     pub(crate) fn open(&mut self, datagram: &mut [u8]) -> Option<usize> {
-        let length = datagram.len().checked_sub(self.key.tag_bytes() + usize::from(self.key.id_bytes))?;
-        let (packet, trailer) = datagram.split_at_mut(length);
-        let (header, tag) = (header_length(packet)?, &trailer[self.key.id_bytes.into()..]);
-        let (ssrc, sequence, (cipher, windows)) = (number(&packet[8..12]) as u32, number(&packet[2..4]) as u16, &mut self.rtp);
-        // A rollover may have passed unseen. With a new key, some peers count rollovers from zero and others go on.
-        let index = windows.estimate(ssrc, sequence).unwrap_or(sequence.into());
-        let continued = self.previous.as_ref().and_then(|previous| previous.rtp.1.estimate(ssrc, sequence));
-        let mut guesses = [index, index + (1 << 16)].into_iter().chain(continued);
-        let Some(index) = guesses.find(|index| cipher.verify(packet, (index >> 16) as u32, tag)) else {
-            return self.previous.as_mut()?.open(datagram);
-        };
+        let Some(plain) = self.decrypt(datagram) else { return self.previous.as_mut()?.open(datagram) };
         self.previous = None;
-        cipher.apply(ssrc, index, &mut packet[header..]);
-        windows.admit(ssrc, index).then_some(length)
+        datagram.get_mut(..plain.len())?.copy_from_slice(&plain);
+        Some(plain.len())
     }
 
-    /// Whether a report is authentic and new. It serves only as a sign of life, so it stays encrypted.
+    fn decrypt(&mut self, datagram: &[u8]) -> Option<Vec<u8>> {
+        let packet = self.key.without_id(datagram, self.key.profile().rtp_auth_tag_len())?;
+        let sequence = u16::from_be_bytes(*packet.get(2..)?.first_chunk()?);
+        let ssrc = u32::from_be_bytes(*packet.get(8..)?.first_chunk()?);
+        if self.highest.len() >= STREAMS_MAX && !self.highest.contains_key(&ssrc) {
+            return None;
+        }
+        let mut index = self.estimate(ssrc, sequence).unwrap_or(sequence.into());
+        let plain = self.context.decrypt_rtp(&packet).ok().or_else(|| {
+            // A rollover may have passed unseen. With a new key, some peers count rollovers from zero and others go on.
+            let continued = self.previous.as_ref().and_then(|previous| previous.estimate(ssrc, sequence));
+            let mut guesses = [index + ROLLOVER].into_iter().chain(continued).filter(|guess| (ROLLOVER..SKIP_MAX).contains(guess));
+            index = guesses.find(|guess| self.is_authentic_at(ssrc, *guess, &packet))?;
+            let highest = self.highest.get(&ssrc).copied();
+            for (_, empty) in self.key.lead_up(ssrc, index).filter(|(at, _)| Some(*at) > highest) {
+                self.context.decrypt_rtp(&empty).ok()?;
+            }
+            self.context.decrypt_rtp(&packet).ok()
+        })?;
+        let highest = self.highest.entry(ssrc).or_default();
+        *highest = index.max(*highest);
+        Some(plain.into())
+    }
+
+    fn is_authentic_at(&self, ssrc: u32, index: u64, packet: &[u8]) -> bool {
+        let mut context = self.key.context();
+        self.key.lead_up(ssrc, index).all(|(_, empty)| context.decrypt_rtp(&empty).is_ok()) && context.decrypt_rtp(packet).is_ok()
+    }
+
+    /// Whether a report is authentic and new. It serves only as a sign of life.
     pub(crate) fn accepts_report(&mut self, datagram: &[u8]) -> bool {
-        let tag_at = 4 + usize::from(self.key.id_bytes);
-        let length = datagram.len().checked_sub(tag_at + RTCP_TAG_BYTES).filter(|length| *length >= RTCP_HEADER);
-        let Some((packet, trailer)) = length.map(|length| datagram.split_at(length)) else { return false };
-        let (counter, (cipher, windows)) = (number(&trailer[..4]) as u32, &mut self.rtcp);
-        cipher.verify(packet, counter, &trailer[tag_at..])
-            && windows.admit(number(&packet[4..8]) as u32, (counter & !RTCP_IS_ENCRYPTED).into())
-    }
-}
-
-fn number(bytes: &[u8]) -> u128 {
-    bytes.iter().fold(0, |number, byte| number << 8 | u128::from(*byte))
-}
-
-/// AES in counter mode.
-pub(crate) fn apply_key_stream(aes: &Aes128, iv: u128, text: &mut [u8]) {
-    for (index, block) in (0..).zip(text.chunks_mut(16)) {
-        let mut pad = iv.wrapping_add(index).to_be_bytes().into();
-        aes.encrypt_block(&mut pad);
-        block.iter_mut().zip(pad).for_each(|(byte, pad)| *byte ^= pad);
+        let report = self.key.without_id(datagram, self.key.profile().rtcp_auth_tag_len());
+        report.is_some_and(|report| self.context.decrypt_rtcp(&report).is_ok())
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::rtp::Packet;
 
     fn protected(key: Key, index: u64) -> Vec<u8> {
+        let mut sender = Sender::new(key);
         let mut bytes = Vec::new();
-        Packet { kind: 0, marker: false, sequence: index as u16, timestamp: 0, ssrc: 7, payload: b"some audio" }.write(&mut bytes);
-        Sender::new(key).protect(&mut bytes, index);
+        for at in (0..index).step_by(SKIP_STEP).chain([index]) {
+            Packet { kind: 0, marker: false, sequence: at as u16, timestamp: 0, ssrc: 7, payload: b"some audio" }.write(&mut bytes);
+            sender.protect(&mut bytes);
+        }
         assert_ne!(&bytes[12..22], b"some audio");
         bytes
+    }
+
+    fn number(bytes: &[u8]) -> u128 {
+        bytes.iter().fold(0, |number, byte| number << 8 | u128::from(*byte))
     }
 
     fn opens(receiver: &mut Receiver, mut bytes: Vec<u8>) -> bool {
         receiver.open(&mut bytes).inspect(|length| assert_eq!(&bytes[12..*length], b"some audio")).is_some()
     }
 
-    /// RFC 3711, appendix B.3. The tags are those that libsrtp gives with that key.
+    /// The key is that of RFC 3711, appendix B.3. The tags are those that libsrtp gives with it.
     #[test]
-    fn session_keys_and_tags_are_the_published_ones() {
+    fn tags_are_the_published_ones() {
         let key =
             Crypto::parse("1 AES_CM_128_HMAC_SHA1_80 inline:4fl6DT4Bi+DWT6MsBt5BOQ7Gda1Jiv7rtpYLOqvm|2^31").expect("valid").key;
-        assert_eq!(number(&key.derive::<16>(0)), 0xc61e_7a93_744f_39ee_1073_4afe_3ff7_a087);
-        assert_eq!(number(&key.derive::<16>(1)), 0xcebe_321f_6ff7_716b_6fd4_ab49_af25_6a15);
-        assert_eq!(number(&key.derive::<14>(2)), 0x30cb_bc08_863d_8c85_d49d_b34a_9ae1);
         let with = |header: &[u32]| header.iter().flat_map(|word| word.to_be_bytes()).chain([0xab; 16]).collect::<Vec<_>>();
         let (mut packet, mut report) = (with(&[0x800f_1234, 0xdeca_fbad, 0xcafe_babe]), with(&[0x81c8_000b, 0xcafe_babe]));
-        Sender::new(key).protect(&mut packet, 0x1234);
+        Sender::new(key).protect(&mut packet);
         Sender::new(key).protect_report(&mut report);
         assert_eq!([number(&packet[28..]), number(&report[28..])], [0xb78d_6acc_99ea_179b_8dbb, 0x993e_08cd_54d6_c123_0798]);
         let mut receiver = Receiver::for_key(key, None);

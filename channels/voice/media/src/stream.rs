@@ -67,6 +67,11 @@ impl Stream {
         self.latch.describe(new.address, now);
         self.heard = now;
         self.receiver = new.secrets.map(|secrets| srtp::Receiver::for_key(secrets.peers, self.receiver.take()));
+        // The sender has not counted the packets that went unencrypted meanwhile, and must not use an index twice.
+        if self.sender.is_some() && new.is_encrypted() && !old.is_encrypted() {
+            self.ssrc = crate::random();
+            self.index = crate::first_sequence();
+        }
         if let Some(secrets) = new.secrets.filter(|new| self.sender.as_ref().is_none_or(|sender| sender.key != new.own)) {
             self.sender = Some(Box::new(srtp::Sender::new(secrets.own)));
             // Peers disagree on whether a new key resets the count of rollovers. A new stream leaves no doubt.
@@ -124,8 +129,8 @@ impl Stream {
         self.index += u64::from(packets);
         let timestamp = timestamp.wrapping_mul(agreement.codec().ticks());
         Packet { kind, marker, sequence: self.index as u16, timestamp, ssrc: self.ssrc, payload }.write(&mut self.buffer);
-        if let Some(sender) = self.sender.as_ref().filter(|_| agreement.is_encrypted()) {
-            sender.protect(&mut self.buffer, self.index);
+        if let Some(sender) = self.sender.as_mut().filter(|_| agreement.is_encrypted()) {
+            sender.protect(&mut self.buffer);
         }
         (self.sent, self.sent_bytes) = (self.sent + 1, self.sent_bytes.wrapping_add(payload.len() as u32));
         self.port.send(self.socket.get_ref(), &self.buffer, to);
