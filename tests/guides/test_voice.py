@@ -544,6 +544,8 @@ def test_first_campaign(reader, centre):
     phone.answer("lin")
     reader.run("order-17")
     assert rows(centre)[1]["key"] == "order-17"
+    mapped = json.loads(reader.run("leads.csv"))
+    assert [column["used_as"] for column in mapped["columns"]] == ["status", "country", "address"], mapped
     assert '"listed":true' in reader.run("registry.csv")
     listed = [centre.api("do-not-call/check", {"address": number})["listed"] for number in ["+12125550198", "+12125550199"]]
     assert listed == [True, False]

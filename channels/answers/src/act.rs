@@ -90,6 +90,8 @@ pub(crate) fn asks(text: &str) -> bool {
     has_question_word(text)
         || ASKING_SIGNS.iter().any(|sign| plain.contains(sign))
         || letters.windows(3).any(|three| three[0] == three[2] && matches!(three[1], '不' | '没'))
+        // The same without the second verb, as in 寄出来没有 and 到了没.
+        || ["没有", "没"].iter().any(|end| plain.strip_suffix(end).is_some_and(|verb| verb.ends_with(['了', '来', '到', '好', '过'])))
         || plain.split([',', '.', '!']).any(opens_question)
 }
 

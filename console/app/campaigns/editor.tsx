@@ -26,6 +26,9 @@ type Options = Schemas["CampaignOptions"];
 const MODES = [...AGENT_MODES, "ai", "message"];
 const NEW_CALL = { on_machine: "hang_up", person_key: "0", opt_out_key: "9" };
 
+/** The form also edits `register`, which has a route of its own. */
+const draftOf = ({ settings, register }: Campaign): Table => (register === "applies" ? settings : { ...settings, register });
+
 /** The settings with another account. The content of one channel does not fit another. */
 function withAccount(settings: Table, { name, channel }: Options["accounts"][number]): Table {
   if (channel === settings.channel) return { ...settings, account: name };
@@ -50,13 +53,18 @@ function Form({ campaign, first, options, presets }: { campaign?: Campaign; firs
     const account = accounts.find((one) => one.name === name);
     if (account) setDraft(withAccount(draft, account));
   }
+  async function store({ register = "applies", ...settings }: Table, write: (settings: Table) => Promise<Campaign>): Promise<void> {
+    const written = await write(settings);
+    stored.id = written.id;
+    if (written.register !== register) await api.put(`campaigns/${written.id}/register`, { register });
+  }
   /** What somebody else has changed meanwhile stays. If both changed the same setting, the reader must save again. */
   async function save(): Promise<void> {
-    if (!stored.id) return void (stored.id = (await api.post<Campaign>("campaigns", draft)).id);
-    const { settings, revision } = await api.get<Campaign>(`campaigns/${stored.id}`);
-    const { value, conflicts } = merge(stored.settings, draft, settings);
-    if (!conflicts.length) return api.put(`campaigns/${stored.id}`, value, { revision });
-    stored.settings = settings;
+    if (!stored.id) return store(draft, (settings) => api.post<Campaign>("campaigns", settings));
+    const current = await api.get<Campaign>(`campaigns/${stored.id}`);
+    const { value, conflicts } = merge(stored.settings, draft, draftOf(current));
+    if (!conflicts.length) return store(tableOf(value), (settings) => api.put<Campaign>(`campaigns/${stored.id}`, settings, { revision: current.revision }));
+    stored.settings = draftOf(current);
     setDraft(tableOf(value));
     throw new Refusal(() => t("conflict"), conflicts.map((field) => ({ field, problem: t("conflict-field") })));
   }
@@ -99,7 +107,7 @@ export function CampaignEditor({ id, isCopy }: { id?: string; isCopy?: boolean }
   const [presets, source] = data;
   const campaign = isCopy ? undefined : source;
   const account = options.accounts.find(({ channel }) => channel === "voice") ?? options.accounts[0];
-  const first = source ? { ...source.settings, name: campaign?.settings.name } : account && withAccount({}, account);
+  const first = source ? { ...draftOf(source), name: campaign?.settings.name } : account && withAccount({}, account);
   return (
     <FormPage title={t(campaign ? "settings" : "new")} back={visibleName(source?.settings.name) || t("title")} place={{ href: hrefOf(id ? ["campaigns", id] : ["campaigns"]) }}>
       {first

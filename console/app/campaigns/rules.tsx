@@ -40,7 +40,7 @@ export function Rules({ bind, presets, mode, dispositions }: { bind: Bind; prese
       <Section title={t("rules")} lead={t("rules-lead")}>
         <div class="fields"><SelectField options={[["", t("preset-none")], ...coded("preset", Object.keys(presets).filter((name) => name !== "default"))]} {...preset} /></div>
         <CheckField {...rule("consent_required")} />
-        <SelectField {...rule<string>("register")} options={[["", t("register-applies")], ...coded("register", ["unless_consent", "exempt"])]} />
+        <SelectField {...bind<string>("/register")} options={[["", t("register-applies")], ...coded("register", ["unless_consent", "exempt"])]} />
         <div class="fields">
           {number("attempts_max", 1, 20)}
           {number("attempts_per_day", 1, 20)}

@@ -6,6 +6,7 @@
 use super::do_not_call::{List, Source};
 use super::error::{Error, Result, text};
 use super::row::{Outcome, Row, Status};
+use super::rules::{Effective, Register};
 use super::settings::Settings;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, HashSet};
@@ -71,6 +72,7 @@ pub(crate) struct Campaign {
     pub(crate) revision: u64,
     pub(crate) state: State,
     pub(crate) settings: Arc<Settings>,
+    pub(crate) register: Register,
     pub(crate) created_at: u64,
     pub(crate) started_at: Option<u64>,
     pub(crate) ended_at: Option<u64>,
@@ -220,6 +222,12 @@ pub(crate) fn changed<'a, T>(
 }
 
 impl Campaign {
+    pub(crate) fn rules(&self) -> Effective {
+        let mut rules = self.settings.rules.effective();
+        rules.register = self.register;
+        rules
+    }
+
     pub(crate) fn counts(&self) -> &Counts {
         &self.counts
     }

@@ -206,7 +206,7 @@ pub(super) async fn into_campaign(store: &Arc<Store>, request: Request, sent: Se
         let sent = rows.len();
         let rows = without_repeats(data.campaign(id)?, rows);
         import.duplicates += sent - rows.len();
-        let rules = data.campaign(id)?.settings.rules.effective();
+        let rules = data.campaign(id)?.rules();
         let is_listed = |row: &Row| row.addresses.iter().any(|to| data.do_not_call.stops(to, rules.heeds_register(row)).is_some());
         let kinds: Vec<_> = rows.iter().map(|row| (is_listed(row), row.is_pending())).collect();
         let refusals = rows.iter().filter(|row| row.result == Some(Outcome::NoConsent) && row.key.is_none());

@@ -4,6 +4,7 @@ use super::accounts::{Account, Accounts};
 use super::data::{Campaign, Counts, Data, State, unreadable};
 use super::error::{Error, Result, shown, text};
 use super::operation::{NoBody, NoContent, READERS, Request, route};
+use super::rules::Register;
 use super::runner::{Live, Runner};
 use super::settings::Settings;
 use super::store::Store;
@@ -37,6 +38,9 @@ struct View {
     revision: u64,
     state: State,
     settings: Settings,
+    /// Whether do-not-call entries with the scope `marketing` stop it: `applies`, `unless_consent` or `exempt`.
+    #[schema(value_type = String)]
+    register: Register,
     /// The number of its account; null if that was deleted.
     account_id: Option<u32>,
     created_at: u64,
@@ -64,6 +68,12 @@ struct CampaignOptions {
     forms: Vec<String>,
 }
 
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct CampaignRegisterChange {
+    register: Register,
+}
+
 /// The body of a `PUT`: the settings, or a whole [`View`] as it was read.
 struct Replacement {
     settings: Settings,
@@ -78,6 +88,8 @@ struct SentView {
     revision: Option<u64>,
     #[serde(rename = "id")]
     _id: Option<IgnoredAny>,
+    #[serde(rename = "register")]
+    _register: Option<IgnoredAny>,
     #[serde(rename = "state")]
     _state: Option<IgnoredAny>,
     #[serde(rename = "account_id")]
@@ -134,6 +146,15 @@ pub(super) fn operations() -> Vec<Route<Routes>> {
         route("DELETE", ONE, "deleteCampaign", "Delete a campaign with its rows and results", delete)
             .changes(ONE)
             .audited("campaign.delete"),
+        route(
+            "PUT",
+            "/v1/tenants/{tenant}/campaigns/{campaign}/register",
+            "setCampaignRegister",
+            "Say whether a national register stops a campaign",
+            set_register,
+        )
+        .changes(ONE)
+        .audited("campaign.change"),
         route("POST", "/v1/tenants/{tenant}/campaigns/{campaign}/start", "startCampaign", "Start or resume a campaign", start)
             .changes(ONE)
             .audited("campaign.start"),
@@ -213,6 +234,7 @@ impl Routes {
             revision,
             state,
             settings,
+            register: campaign.register,
             account_id: account.map(|account| account.id.0),
             created_at,
             created_at_ms: created_at,
@@ -300,6 +322,15 @@ async fn put(routes: Arc<Routes>, request: Request, Replacement { settings, revi
             campaign.events_after = newest_event;
         }
         (campaign.settings, campaign.revision) = (new.into(), campaign.revision + 1);
+        Ok(())
+    };
+    routes.change(&request, change).await
+}
+
+async fn set_register(routes: Arc<Routes>, request: Request, body: CampaignRegisterChange) -> Result<View> {
+    let change = move |campaign: &mut Campaign| {
+        campaign.revision += u64::from(campaign.register != body.register);
+        campaign.register = body.register;
         Ok(())
     };
     routes.change(&request, change).await

@@ -29,9 +29,6 @@ pub(crate) struct Rules {
     /// Rows without a record of consent end as `no_consent`.
     #[serde(skip_serializing_if = "Option::is_none")]
     consent_required: Option<bool>,
-    /// Whether do-not-call entries with the scope `marketing` stop this campaign. They do by default.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    register: Option<Register>,
     /// Calling hours in the callee's zone, such as `{"mon-fri": "09:00-18:00"}`.
     #[serde(skip_serializing_if = "Option::is_none")]
     hours: Option<BTreeMap<String, String>>,
@@ -79,11 +76,12 @@ pub(crate) struct Rules {
     agent_only_after_abandoned_h: Option<u32>,
 }
 
-/// `unless_consent` spares rows with a record of consent. `exempt` is for a campaign that is not marketing.
+/// Whether do-not-call entries with the scope `marketing` stop a campaign. `unless_consent` spares rows with a record of consent.
+/// `exempt` is for a campaign that is not marketing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 #[schema(as = CampaignRegisterRule)]
-enum Register {
+pub(crate) enum Register {
     #[default]
     Applies,
     UnlessConsent,
@@ -103,8 +101,9 @@ pub(crate) struct AddressLimit {
 #[derive(Clone, Debug, Default, Deserialize)]
 pub(crate) struct Effective {
     pub(crate) consent_required: bool,
-    #[serde(default)]
-    register: Register,
+    /// It is the campaign's, because the released list of rules is closed.
+    #[serde(skip)]
+    pub(crate) register: Register,
     hours: BTreeMap<String, String>,
     holidays: Vec<String>,
     zone: Option<String>,

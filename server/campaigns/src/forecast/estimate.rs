@@ -85,7 +85,7 @@ fn pace(recent: &[&Attempt]) -> Option<f64> {
 
 impl<'a> Estimate<'a> {
     pub(super) fn new(campaign: &'a Campaign, account: Throughput, stated: &Stated) -> Self {
-        let (settings, rules) = (&*campaign.settings, campaign.settings.rules.effective());
+        let (settings, rules) = (&*campaign.settings, campaign.rules());
         let mut recent: Vec<_> =
             campaign.rows().flat_map(|row| &row.attempts).filter(|attempt| schedule::counts(attempt.result)).collect();
         recent.sort_unstable_by_key(|attempt| Reverse(attempt.started_at));

@@ -60,8 +60,7 @@ impl Subject<'_> {
     fn rivals(&self, snapshot: &Snapshot, own: &LiveCampaign, others: &[Self]) -> Vec<Backlog> {
         let (now_ms, queues) = (snapshot.now.0, campaign_queues(snapshot, &own.campaign));
         let opens = |of: &Self, from_ms| {
-            Sample::new(&of.open_rows(), of.data, &mut Mrg32k3a::from_seed(SEED))
-                .first_due(&of.campaign.settings.rules.effective(), from_ms)
+            Sample::new(&of.open_rows(), of.data, &mut Mrg32k3a::from_seed(SEED)).first_due(&of.campaign.rules(), from_ms)
         };
         let from_ms = opens(self, now_ms).unwrap_or(now_ms);
         let sharing =

@@ -67,7 +67,7 @@ impl Batch {
             let mut rules = BTreeMap::new();
             for (key, attempt) in rows {
                 let Ok(campaign) = data.campaign(key.0) else { continue };
-                let rules = rules.entry(key.0).or_insert_with(|| campaign.settings.rules.effective());
+                let rules = rules.entry(key.0).or_insert_with(|| campaign.rules());
                 conclude(data, rules, key, attempt)?;
             }
             for ((id, row), attempt) in excused {
@@ -142,7 +142,7 @@ async fn codes(tenant: &Tenant) -> Result<Vec<String>> {
     let (desk, data) = (tenant.node().desk(tenant.id).await.unwrap_or_default(), tenant.data().await?);
     let offered = desk.queues.iter().flat_map(|queue| queue.wrap_up.iter().flatten()).chain(&desk.wrap_up);
     let retried = data.campaigns().filter(|campaign| campaign.counts().pending > 0);
-    let retried = retried.flat_map(|campaign| campaign.settings.rules.effective().retry_dispositions_s.into_keys());
+    let retried = retried.flat_map(|campaign| campaign.rules().retry_dispositions_s.into_keys());
     Ok(offered.map(|code| code.code.clone()).chain(retried).collect())
 }
 

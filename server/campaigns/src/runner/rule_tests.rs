@@ -4,7 +4,7 @@ use super::addresses::{History, Known};
 use crate::data::Data;
 use crate::do_not_call::Source;
 use crate::row::{Attempt, Outcome, Row};
-use crate::rules::{DAY_MS, Effective, Rules};
+use crate::rules::{DAY_MS, Effective, Register, Rules};
 use crate::schedule::{Next, Others, next};
 use serde_json::{Value, json};
 
@@ -100,8 +100,10 @@ fn a_register_stops_only_campaigns_that_heed_it() {
     let mut data = Data::default();
     data.do_not_call.add_scoped(NEW_YORK, crate::do_not_call::Scope::Marketing, Source::Import, NOW).expect("room");
     assert!(!data.is_listed(NEW_YORK), "a call by hand");
-    for (register, expected) in [("applies", Err(Outcome::DoNotCall)), ("exempt", Ok((0, 0)))] {
-        assert_eq!(after(&rules(json!({ "register": register })), &row(&[NEW_YORK], &[]), &data), expected);
+    for (register, expected) in [(Register::Applies, Err(Outcome::DoNotCall)), (Register::Exempt, Ok((0, 0)))] {
+        let mut rules = rules(json!({}));
+        rules.register = register;
+        assert_eq!(after(&rules, &row(&[NEW_YORK], &[]), &data), expected);
     }
 }
 

@@ -96,7 +96,7 @@ impl Ledger {
 impl Run {
     pub(super) fn new(campaign: &Campaign) -> Self {
         let (settings, mut agenda) = (&campaign.settings, Agenda::default());
-        let rules = settings.rules.effective();
+        let rules = campaign.rules();
         campaign.rows().for_each(|row| agenda.put(row));
         let calls = Pacing {
             mode: match settings.mode {

@@ -152,7 +152,7 @@ impl Runner {
             (Err(error), _) | (_, Err(error)) => Some(Reason::Unavailable.idle().because(error.text.get(language))),
             (_, Ok(all)) => all.get(&campaign.id).cloned().flatten(),
         };
-        let abandon_cap_percent = campaign.settings.rules.effective().abandon_cap_percent;
+        let abandon_cap_percent = campaign.rules().abandon_cap_percent;
         let live = Live { idle: idle.map(|idle| idle.translated(language)), abandon_cap_percent, ..Live::default() };
         let views = worker.tenant.views().await.unwrap_or_default();
         let Some(view) = views.iter().find(|view| number(view.id) == campaign.id) else { return live };

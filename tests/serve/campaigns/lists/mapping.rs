@@ -125,9 +125,9 @@ fn an_entry_has_a_scope_and_a_campaign_says_whether_it_heeds_the_register() {
     let scope = |number| api.ok("POST", "do-not-call/check", json!({ "address": number }))["scope"].take();
     assert_eq!(json!(["3125550131", "3125550133", "3125550134"].map(scope)), json!(["marketing", "all", null]));
     for (register, stopped) in [("applies", 3), ("unless_consent", 2), ("exempt", 1)] {
-        let mut settings = settings(register);
-        settings["rules"] = json!({ "register": register });
-        let campaign = api.create(settings, json!([]));
+        let campaign = api.create(settings(register), json!([]));
+        assert_eq!(api.ok("PUT", &format!("{campaign}/register"), json!({ "register": register }))["register"], register);
+        assert_eq!(api.ok("PUT", &campaign, settings(register))["register"], register);
         let file = "phone,consent\n3125550131,\n3125550132,written\n3125550133,written\n";
         assert_eq!(upload(&api, &format!("{campaign}/import"), file)["do_not_call"], stopped, "{register}");
     }
