@@ -208,21 +208,21 @@ fn wall_has_one_call(centre: &Centre) {
 #[test]
 fn no_campaign_call_enters_an_inbound_metric() {
     let (centre, mut customer, mut agent) = centre();
-    let run = |seat: u64, mode: &str, call: &mut dyn FnMut()| {
-        centre.ready(seat);
+    let run = |mode: &str, call: &mut dyn FnMut()| {
+        centre.ready(1);
         let path = campaign(&centre, mode, Some("phone"), 1, &Value::Null);
         start(&centre, &path);
         call();
         until("a result", || centre.get(&format!("/v1/tenants/1/{path}/rows/1"))["attempts"][0].get("result").cloned())
     };
-    let skipped = run(1, "preview", &mut || {
+    let skipped = run("preview", &mut || {
         let offer = centre.first(1, "offers");
         assert_eq!((metric(&centre.metrics(), "tidegate_queue_waiting{"), &wall(&centre)["totals"]["waiting"]), (0, &json!(0)));
         centre.act(1, &json!({ "act": "accept", "offer": offer["offer"] }));
         let path = format!("/v1/tenants/1/campaign-calls/{}/skip", offer["conversation"].as_str().expect("an id"));
         assert_eq!(centre.node.admin_request("POST", &path, centre.token(1), "", "").status, 204);
     });
-    let asked_for_a_person = run(1, "message", &mut || {
+    let asked_for_a_person = run("message", &mut || {
         customer.answers();
         customer.hears(&[super::MENU]);
         customer.presses("0");
@@ -231,7 +231,7 @@ fn no_campaign_call_enters_an_inbound_metric() {
         customer.hangs_up();
         agent.is_hung_up_on();
     });
-    let left_after_a_transfer = run(1, "progressive", &mut || {
+    let left_after_a_transfer = run("progressive", &mut || {
         agent.answers();
         customer.answers();
         customer.hears(&[AGENT]);
@@ -240,12 +240,21 @@ fn no_campaign_call_enters_an_inbound_metric() {
         agent.is_hung_up_on();
         customer.hangs_up();
     });
-    // Nothing connects the softphone of seat 2.
-    let abandoned = run(2, "progressive", &mut || {
-        customer.answers();
-        until("the lack of audio", || (centre.seat(2)["presence"] == "not_responding").then_some(()));
-        customer.hangs_up();
-    });
+    // The agent leaves while the node listens for a machine.
+    let listens = campaign(&centre, "progressive", Some("phone"), 1, &Value::Null);
+    let mut settings = centre.get(&format!("/v1/tenants/1/{listens}"))["settings"].take();
+    settings["call"]["on_machine"] = json!("hang_up");
+    centre.node.admin_request("PUT", &format!("/v1/tenants/1/{listens}"), Site::ADMIN, "application/json", &settings.to_string());
+    customer.audio.wire().hertz = 0.0;
+    centre.ready(2);
+    start(&centre, &listens);
+    let invite = customer.rings();
+    customer.picks_up(&invite);
+    centre.act(2, &json!({ "act": "sign_out" }));
+    until("its contact", || centre.contacts().pop());
+    customer.hangs_up();
+    let abandoned =
+        until("a result", || centre.get(&format!("/v1/tenants/1/{listens}/rows/1"))["attempts"][0].get("result").cloned());
     assert_eq!([skipped, asked_for_a_person, left_after_a_transfer, abandoned], ["skipped", "connected", "connected", "abandoned"]);
     centre.ready(1);
     let mut caller = centre.call();

@@ -50,6 +50,11 @@ fn an_agent_sees_who_calls_and_cancels_the_callback_of_a_caller_who_got_through(
     let invite = carrier_end.expect("INVITE");
     carrier_end.reply(&invite, "486 Busy", "");
     agent.is_hung_up_on();
+    until("a free agent", || {
+        centre
+            .post("seats/1/commands", &json!({ "act": "wrap_up", "claim": centre.seat(1)["claims"][0]["claim"], "code": "later" }));
+        (centre.seat(1)["claims"] == json!([])).then_some(())
+    });
 
     let mut second = centre.call();
     let invite = agent.answers();

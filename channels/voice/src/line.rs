@@ -49,6 +49,7 @@ const COUNTS: [&str; 22] = [
     "lost",
     "recordings_lost",
 ];
+const UNRUNG_MAX: u64 = 10;
 /// The parameter of a registered contact that names a confined line's tenant.
 pub(crate) const TENANT_PARAMETER: &str = "tidegate-tenant";
 
@@ -74,6 +75,8 @@ pub(crate) struct Line {
     refusals: Arc<Refusals>,
     counts: Arc<Mutex<BTreeMap<&'static str, u64>>>,
     is_supported: AtomicBool,
+    /// Campaigns' calls in a row that the carrier gave up on without ringing.
+    unrung: AtomicU64,
 }
 
 struct Refusals {
@@ -174,6 +177,7 @@ impl Line {
             ),
             dialogs: old.map(|old| Arc::clone(&old.dialogs)).unwrap_or_default(),
             is_supported: AtomicBool::new(false),
+            unrung: AtomicU64::new(0),
             account,
             config,
             listener,
@@ -260,6 +264,15 @@ impl Line {
         let dialogs = self.dialogs.lock();
         let own = dialogs.range((call_id.to_owned(), String::new())..).take_while(|((id, _), _)| id == call_id);
         own.map(|(_, dialog)| dialog.clone()).collect()
+    }
+
+    /// Notes how a campaign's call went. True once so many in a row have not rung that the carrier is the likely cause.
+    pub(crate) fn rings_nobody(&self, is_unrung: bool) -> bool {
+        if is_unrung {
+            return self.unrung.fetch_add(1, Ordering::Relaxed) >= UNRUNG_MAX;
+        }
+        self.unrung.store(0, Ordering::Relaxed);
+        false
     }
 
     pub(crate) fn count(&self, what: &'static str) {

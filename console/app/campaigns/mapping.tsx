@@ -32,7 +32,7 @@ const LETTERS = [..."ABCDEFGHIJKLMNOPQRSTUVWXYZ"];
 
 function meaningsOf(use?: string | null): Choice[] {
   if (use === "zone") return Intl.supportedValuesOf("timeZone").map((zone) => [zone, zone]);
-  if (use !== "country") return ["allow", "consent", "refuse", "skip"].map((meaning) => [meaning, word("meaning", meaning)]);
+  if (use !== "country") return ["allow", "consent", "refuse", "do_not_call", "skip"].map((meaning) => [meaning, word("meaning", meaning)]);
   const names = new Intl.DisplayNames(locale(), { type: "region", fallback: "none" });
   const codes = LETTERS.flatMap((first) => LETTERS.map((second) => first + second));
   // Former codes have the names of their successors.

@@ -2,6 +2,7 @@
 
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
+import { ApiError } from "../api/client";
 import type { Query } from "../api/operations";
 import { useAction, useLoad } from "../lib/hooks";
 import { visible, visibleName } from "../lib/text";
@@ -30,13 +31,15 @@ function Notes({ id, label, notes, count }: { id: string; label: string; notes: 
 }
 
 export function ImportReport({ report }: { report: Import }): VNode {
-  const { added, duplicates, invalid, do_not_call, withdrawn, left_out, warning_count } = report;
+  const { added, duplicates, invalid, do_not_call, withdrawn, left_out, warning_count, listed, refused_only_here } = report;
   const unread = report.sheets.filter(({ is_read }) => !is_read).map(({ name }) => visibleName(name));
   const counts = [
     t(report.dry_run ? "import-checked" : "import-done", { added, duplicates, invalid }),
     withdrawn > 0 && t("import-withdrawn", { count: withdrawn }),
     left_out > 0 && t("import-left-out", { count: left_out }),
     do_not_call > 0 && t("import-listed", { count: do_not_call }),
+    listed > 0 && t("import-put-on-list", { count: listed }),
+    refused_only_here > 0 && t("import-refused-only-here", { count: refused_only_here }),
     unread.length > 0 && t("import-unread", { sheets: unread.join(", ") }),
   ];
   return (
@@ -60,6 +63,20 @@ function Sample({ rows }: { rows: Import["sample"] }): VNode | null {
   return rows.length ? <><h3>{t("sample")}</h3><Table id="import-sample" caption={t("sample")} columns={columns} rows={rows} /></> : null;
 }
 
+const REPEATS_MAX = 30;
+
+/** A long file takes longer than one request. The same request then waits for the same import. */
+async function untilDone(request: () => Promise<Import>): Promise<Import> {
+  for (let repeats = 0; ; repeats++) {
+    try {
+      return await request();
+    } catch (error) {
+      if (!(error instanceof ApiError && error.slug === "busy") || repeats === REPEATS_MAX) throw error;
+      await new Promise((resolve) => setTimeout(resolve, 500));
+    }
+  }
+}
+
 interface UploadProps {
   path: string;
   /** A campaign's rows, which have attributes and consent. */
@@ -76,7 +93,7 @@ export function UploadDialog({ path, hasRows, query, added, close }: UploadProps
   const [bind, settled, action] = [binder(options, setOptions), useSettled(JSON.stringify(options)), useAction()];
   // A query is too short for a mapping.
   const send = (from: File, dry_run: boolean): Promise<Import> =>
-    api.upload(path, new Blob([JSON.stringify(mapping), "\n", from]), { ...query, ...options, mapping: "body", dry_run });
+    untilDone(() => api.upload(path, new Blob([JSON.stringify(mapping), "\n", from]), { ...query, ...options, mapping: "body", dry_run }));
   const { data: report, error } = useLoad(() => file && send(file, true), [file, settled, mapping]);
   async function add(from: File): Promise<void> {
     const { added: count, duplicates, invalid, withdrawn } = await send(from, false);
@@ -105,7 +122,7 @@ export function UploadDialog({ path, hasRows, query, added, close }: UploadProps
       {report && hasRows && <Sample rows={report.sample} />}
       <Failure error={error ?? action.error} />
       <div class="row actions">
-        <Button id="import" kind="primary" disabled={!(report?.added || report?.withdrawn) || action.busy || settled !== JSON.stringify(options)} onClick={() => file && action.run(() => add(file))}>
+        <Button id="import" kind="primary" disabled={!(report?.added || report?.withdrawn || report?.listed) || action.busy || settled !== JSON.stringify(options)} onClick={() => file && action.run(() => add(file))}>
           {t(report?.withdrawn ? "import-and-withdraw" : "import")}
         </Button>
       </div>

@@ -12,6 +12,8 @@ const SOURCES: &str = "web website webform onlineform signupform orderform paper
 const NO: &str = "n no never f false 0 0.0 nein non falsch faux ☐ unchecked 否 不是";
 const REFUSALS: &str = "not refused declined denied rejected revoked withdrawn expired unsubscribed out optout stop dnc";
 const IN_GOOD_STANDING: &str = "subscribed optedin 未退订 已订阅 正常";
+/// Under a header such as “Do not call”, they may mean either.
+const PERMISSIONS: &str = "allow allowed ok permitted 允许 可以";
 const UNDECIDED: &str = "unknown pending tbd maybe 未知 待定 待确认";
 const OPTED_OUT: &str = "unsubscribed optedout donotcall donotcontact donottext 已退订";
 const NEGATIONS: &str = "no not dont doesnt never stop refuses refused declines declined";
@@ -25,6 +27,7 @@ const MONTHS: &str = "january february march april may june july august septembe
 pub(super) struct ConsentCells<'a> {
     pub(super) is_refused: bool,
     pub(super) is_left_out: bool,
+    pub(super) is_do_not_call: bool,
     /// One of its columns of consent is empty.
     is_incomplete: bool,
     /// The header of the first column that gives consent.
@@ -43,6 +46,7 @@ impl<'a> ConsentCells<'a> {
         let word = value.to_lowercase().replace([' ', '_'], "").replace("-in", "in");
         let is = |list| is_in(list, &word);
         match kind {
+            OptOut if is(PERMISSIONS) => return Err(unclear_value(header, value)),
             OptOut => self.is_refused |= !is(NO) && !is(IN_GOOD_STANDING),
             Consent | ConsentSource if is(YES) => _ = self.given_under.get_or_insert(header),
             Consent | ConsentTime if is_date(value) => {
@@ -71,11 +75,15 @@ impl<'a> ConsentCells<'a> {
             "allow" => self.is_incomplete |= kind == ConsentHeader::Consent,
             "consent" => _ = self.given_under.get_or_insert(header),
             "refuse" => self.is_refused = true,
+            "do_not_call" => {
+                self.is_refused = true;
+                self.is_do_not_call = true;
+            }
             "skip" => self.is_left_out = true,
             other => {
                 let other = shown(other);
-                let en = format!("The mapping's “{other}” is not allow, consent, refuse or skip.");
-                return Err(text(en, format!("映射中的“{other}”不是 allow、consent、refuse 或 skip。")));
+                let en = format!("The mapping's “{other}” is not allow, consent, refuse, do_not_call or skip.");
+                return Err(text(en, format!("映射中的“{other}”不是 allow、consent、refuse、do_not_call 或 skip。")));
             }
         }
         Ok(())

@@ -12,10 +12,14 @@ use serde::Serialize;
 use std::collections::HashSet;
 use std::sync::Arc;
 use tidegate_services::internal::wall_ms;
+use tokio::task::spawn_blocking;
 use utoipa::ToSchema;
 
 const ERRORS_MAX: usize = 100;
 const SAMPLE_ROWS: usize = 5;
+/// Addresses that go onto the do-not-call list in one change.
+const BATCH_SIZE: usize = 20_000;
+const SHORT_LIST: usize = 20;
 
 pub(super) enum Sent {
     Rows(Vec<NewRow>),
@@ -39,6 +43,12 @@ pub(super) struct Import {
     withdrawn: usize,
     /// Added rows that have an address on the do-not-call list.
     do_not_call: usize,
+    /// Addresses that the mapping puts on the do-not-call list.
+    listed: usize,
+    /// Rows with a refusal that holds for this campaign only, because their addresses are not on the do-not-call list.
+    refused_only_here: usize,
+    #[serde(skip)]
+    to_list: Vec<String>,
     /// The first 100.
     errors: Vec<LineError>,
     /// The first 100 things to check, such as an address outside the columns of addresses.
@@ -75,7 +85,7 @@ impl Import {
         let mut lines = 0;
         let mut each = |sheet: &str, line: u64, found: Found| {
             // A compressed file can hold any number.
-            lines += usize::from(!matches!(found, Found::Warning(_)));
+            lines += usize::from(!matches!(found, Found::Warning(_) | Found::DoNotCall(_)));
             if lines > HELD_MAX {
                 return Err(too_long());
             }
@@ -94,6 +104,7 @@ impl Import {
                     note(&mut import.warnings, &warning);
                 }
                 Found::LeftOut => import.left_out += 1,
+                Found::DoNotCall(addresses) => import.to_list.extend(addresses),
             }
             import.invalid += faults.len();
             for fault in &faults {
@@ -203,6 +214,11 @@ pub(super) async fn into_campaign(store: &Arc<Store>, request: Request, sent: Se
     let (import, rows, lines) = store.compute(request.tenant, check).await?;
     let language = request.language;
     let add = move |import: &mut Import, data: &mut Data| {
+        for address in std::mem::take(&mut import.to_list) {
+            import.listed += usize::from(data.list(&address, Source::Import, now)?);
+        }
+        let refusals = rows.iter().filter(|row| row.result == Some(Outcome::NoConsent));
+        import.refused_only_here = refusals.filter(|row| !row.addresses.iter().all(|address| data.is_listed(address))).count();
         let sent = rows.len();
         let rows = without_repeats(data.campaign(id)?, rows);
         import.duplicates += sent - rows.len();
@@ -238,6 +254,7 @@ pub(super) async fn into_do_not_call(store: &Arc<Store>, request: Request, count
     let reading = Reading { country: country.clone(), ..reading(&request)? };
     let scope = request.choice("scope")?.unwrap_or_default();
     let now = wall_ms();
+    let is_short = matches!(&sent, Sent::Rows(rows) if rows.len() <= SHORT_LIST);
     let source = if matches!(sent, Sent::File(_)) { Source::Import } else { Source::Api };
     let check = move |_: &Data| {
         let mut addresses = Vec::new();
@@ -249,11 +266,24 @@ pub(super) async fn into_do_not_call(store: &Arc<Store>, request: Request, count
         })?;
         Ok((import, addresses))
     };
-    let (import, addresses) = store.compute(request.tenant, check).await?;
-    let add = move |import: &mut Import, data: &mut Data| {
-        addresses
-            .iter()
-            .try_for_each(|address| data.do_not_call.add_scoped(address, scope, source, now).map(|is_new| import.count(is_new)))
+    // A few addresses do not wait for their turn behind a file.
+    let (mut import, mut addresses) = if is_short {
+        spawn_blocking(move || check(&Data::default())).await.map_err(Error::internal)??
+    } else {
+        store.compute(request.tenant, check).await?
     };
-    import.apply(store, &request, add).await
+    // Other changes get in between two batches. A list that may not fit is added whole or not at all.
+    let data = store.read(request.tenant).await?;
+    let may_not_fit = data.do_not_call.len() + addresses.len() > data.do_not_call.limit();
+    let batch_size = if import.dry_run || may_not_fit || data.do_not_call.stored.is_none() { usize::MAX } else { BATCH_SIZE };
+    while !addresses.is_empty() {
+        let batch = addresses.split_off(addresses.len().saturating_sub(batch_size));
+        let add = move |import: &mut Import, data: &mut Data| {
+            batch
+                .iter()
+                .try_for_each(|address| data.do_not_call.add_scoped(address, scope, source, now).map(|is_new| import.count(is_new)))
+        };
+        import = import.apply(store, &request, add).await?;
+    }
+    Ok(import)
 }

@@ -42,6 +42,7 @@ mod store;
 #[cfg(test)]
 mod tests;
 mod triggers;
+mod uploads;
 mod zones;
 
 /// Shared with Tidegate's other crates, and not part of the interface.

@@ -243,7 +243,10 @@ async fn add(lists: Arc<Lists>, request: Request, body: DoNotCallAddresses) -> R
 
 async fn import(lists: Arc<Lists>, request: Request, Upload(file): Upload) -> Result<Import> {
     let country = lists.country(&request, "country", request.optional("country")?)?;
-    into_do_not_call(&lists.store, request, country, Sent::File(file)).await
+    let uploads = lists.store.uploads(request.tenant);
+    let digest = request.digest(&file);
+    let is_dry_run = request.optional("dry_run")?.unwrap_or(false);
+    uploads.run(digest, is_dry_run, async move { into_do_not_call(&lists.store, request, country, Sent::File(file)).await }).await
 }
 
 async fn check(lists: Arc<Lists>, request: Request, body: DoNotCallAddress) -> Result<DoNotCallEntry> {

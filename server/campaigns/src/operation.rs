@@ -106,6 +106,15 @@ impl Request {
         found.map(|(_, value)| read(value).ok_or_else(|| invalid_parameter(name))).transpose()
     }
 
+    /// Tells it from any other request.
+    pub(crate) fn digest(&self, body: &[u8]) -> blake3::Hash {
+        let mut hasher = blake3::Hasher::new();
+        for text in self.parameters.iter().flat_map(|(name, value)| [name, value]) {
+            hasher.update(blake3::hash(text.as_bytes()).as_bytes());
+        }
+        hasher.update(body).finalize()
+    }
+
     pub(crate) fn optional<T: FromStr>(&self, name: &str) -> Result<Option<T>> {
         self.parameter(name, |value| value.parse().ok())
     }

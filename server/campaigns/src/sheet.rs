@@ -45,6 +45,8 @@ pub(super) enum Found {
     Warning(Text),
     /// The mapping leaves it out.
     LeftOut,
+    /// The mapping puts these on the do-not-call list. Their row follows.
+    DoNotCall(Vec<String>),
 }
 
 /// Takes what was found, with the number of its line.
@@ -80,6 +82,7 @@ struct Draft {
     /// Values that need a meaning, each with its column's place in the file.
     unmapped: Vec<(usize, String)>,
     is_left_out: bool,
+    is_do_not_call: bool,
 }
 
 fn is_filled(value: &str) -> bool {
@@ -161,6 +164,20 @@ impl Reading {
             let en = format!("“{home}” was taken for the country {country}. If it is another, map the column and this value.");
             each(line.max(1), Found::Warning(text(en, format!("“{home}”已按国家 {country} 处理。如非该国，请映射此列及该值。"))))?;
         }
+        let has_zones = progress.columns.iter().any(|column| column.is(Use::Zone));
+        for column in progress.columns.iter().filter(|column| !has_zones && column.may_hold_zones()) {
+            let name = shown(&column.name);
+            let en = format!(
+                "“{name}” may be the customer's time zone, but calling hours follow the number. To use it, map it to zone."
+            );
+            each(
+                line.max(1),
+                Found::Warning(text(
+                    en,
+                    format!("“{name}”可能是客户的时区，但联系时段目前按号码判断。如需使用，请将其映射为时区。"),
+                )),
+            )?;
+        }
         if let Some(first) = &first {
             let cell = |at: usize| first.get(at).map(String::as_str);
             let draft = self.draft(&progress.columns, |column| Ok(cell(column.at)));
@@ -194,7 +211,7 @@ impl Reading {
         progress: &mut Progress,
         each: Each<'_>,
     ) -> Result<()> {
-        let Draft { row, mut faults, unmapped, is_left_out } = draft;
+        let Draft { row, mut faults, unmapped, is_left_out, is_do_not_call } = draft;
         let is_campaign = self.channel.is_some();
         let used_columns = progress.columns.iter().filter(|column| column.is(Use::Address) || column.is_declared);
         let mut used: BTreeSet<String> = used_columns.filter_map(|column| cell(column.at)).flat_map(fields).collect();
@@ -231,6 +248,9 @@ impl Reading {
         faults
             .into_iter()
             .try_for_each(|fault| each(line, if is_refusal { Found::Warning(fault) } else { Found::Fault(fault) }))?;
+        if is_do_not_call && is_campaign {
+            each(line, Found::DoNotCall(row.addresses.clone()))?;
+        }
         each(line, Found::Row(row))
     }
 
@@ -358,6 +378,7 @@ impl Reading {
         draft.row.consent = consent.record(self.consent.as_deref());
         draft.row.consent_refused = consent.is_refused;
         draft.is_left_out = consent.is_left_out;
+        draft.is_do_not_call = consent.is_do_not_call;
         draft
     }
 

@@ -6,6 +6,7 @@ use super::do_not_call::StoredEntries;
 use super::error::{Error, Result, text};
 use super::keys::{Key, Wrapper};
 use super::records::Records;
+use super::uploads::Uploads;
 use parking_lot::Mutex;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -39,6 +40,7 @@ struct Tenant {
     known: Mutex<Option<(u64, Arc<Data>)>>,
     /// Held during work on a whole list.
     long_work: Arc<tokio::sync::Mutex<()>>,
+    uploads: Arc<Uploads>,
 }
 
 async fn blocking<T: Send + 'static>(work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
@@ -93,9 +95,18 @@ impl Store {
     fn tenant(&self, id: TenantId) -> Arc<Tenant> {
         let new = || {
             let store = self.stores.of(FAMILY, id, self.deciding.clone());
-            Arc::new(Tenant { records: Arc::new(Records::new(store).into()), known: Mutex::default(), long_work: Arc::default() })
+            Arc::new(Tenant {
+                records: Arc::new(Records::new(store).into()),
+                known: Mutex::default(),
+                long_work: Arc::default(),
+                uploads: Arc::default(),
+            })
         };
         Arc::clone(self.tenants.lock().entry(id).or_insert_with(new))
+    }
+
+    pub(crate) fn uploads(&self, id: TenantId) -> Arc<Uploads> {
+        Arc::clone(&self.tenant(id).uploads)
     }
 
     /// The data, if this node has read it in its present term. Data of another term, or from before the record store, is dropped.

@@ -134,7 +134,7 @@ async fn a_spreadsheet_is_checked_sent_and_exported() {
     fill(browser, &[("mapping-name", "Dialler")]).await;
     browser.press_when_ready("#mapping-save").await;
     sees(browser, "[name=saved-mapping]", "Dialler").await;
-    browser.press("#upload-dialog button").await;
+    browser.press("#upload-dialog .dialog-close").await;
 
     browser.press_when_ready("#start").await;
     has(browser, "#finish b").await;

@@ -25,6 +25,15 @@ fn a_run_of_refusals_holds_the_campaign_and_uses_up_no_row() {
 }
 
 #[test]
+fn a_carrier_that_rings_nobody_holds_the_campaign() {
+    let (trunk, _site, _node, api) = centre();
+    trunk.answers("+", 480);
+    let campaign = start(&api, notice("May", json!({ "attempts_max": 1, "attempts_per_minute": 3_000 })), rows(200));
+    let held = idles(&api, &campaign, "channel_unavailable");
+    assert!(held["counts"]["results"]["no_answer"].as_u64() <= Some(10), "{held}");
+}
+
+#[test]
 fn refused_rows_are_reopened_by_result() {
     let (trunk, _site, _node, api) = centre();
     trunk.answers(&number(1), 404);

@@ -108,9 +108,6 @@ impl Centre {
 
     fn make_ready(&self, agent: usize) {
         let seat = self.seat(agent);
-        for claim in seat["claims"].as_array().into_iter().flatten() {
-            self.node.act(agent as u64 + 1, &json!({ "act": "wrap_up", "claim": claim["claim"] }));
-        }
         if seat["presence"] != "ready" {
             assert!(["sign_in", "ready"].iter().all(|act| self.node.act(agent as u64 + 1, &json!({ "act": act }))));
         }
@@ -363,13 +360,15 @@ fn run(is_recorded: bool, seeds: Range<u64>) {
     let mut centre = Centre::open(is_recorded);
     let mut faults = Vec::new();
     for seed in seeds {
+        println!("seed {seed} begins at {} ms", centre.node.now_ms());
         if let Err(fault) = Call::new(&mut centre, seed).run() {
-            faults.push(format!("seed {seed}: {fault}"));
+            println!("seed {seed}: {fault}\n");
+            faults.push(seed);
             std::mem::replace(&mut centre, Centre::open(is_recorded)).node.stop();
         }
     }
     centre.node.stop();
-    assert!(faults.is_empty(), "{}", faults.join("\n\n"));
+    assert!(faults.is_empty(), "these seeds failed: {faults:?}");
 }
 
 #[test]

@@ -18,6 +18,8 @@ use tokio::runtime::Runtime;
 use tokio::task::{JoinHandle, spawn_blocking, yield_now};
 
 pub(super) const FRAME_MS: u64 = 20;
+const HURRY: Duration = Duration::from_millis(10);
+const REQUEST_PATIENCE: Duration = Duration::from_millis(100);
 const TENANT: TenantId = TenantId(1);
 /// Monday, 1 January 2035, 00:00 UTC.
 const START_MS: u64 = 2_051_222_400_000;
@@ -42,13 +44,13 @@ impl Clock {
         tokio::time::advance(Duration::from_millis(FRAME_MS)).await;
     }
 
-    /// Waits for a task. Time moves on only if the task seems to wait for a timer.
-    async fn finish<T>(&self, mut task: JoinHandle<T>) -> T {
+    /// Waits for a task. A frame passes whenever it has been waited for so long, because it may wait for a timer.
+    async fn finish<T>(&self, mut task: JoinHandle<T>, patience: Duration) -> T {
         loop {
             let (_stop, stopped) = mpsc::channel::<()>();
             tokio::select! {
                 done = &mut task => return done.expect("no panic"),
-                _ = spawn_blocking(move || stopped.recv_timeout(Duration::from_millis(100))) => self.advance().await,
+                _ = spawn_blocking(move || stopped.recv_timeout(patience)) => self.advance().await,
             }
         }
     }
@@ -73,13 +75,13 @@ impl VirtualNode {
         let unlimited = Rate { per_second: 1_000_000, burst: 1_000_000 };
         let builder = Server::builder().config_file(site.path("tidegate.toml")).listen("127.0.0.1:0").clock(clock.clone());
         let builder = builder.rates(RateLimits { token: unlimited, address: unlimited, failures: unlimited });
-        let server = runtime.block_on(clock.finish(runtime.spawn(builder.start()))).expect("it starts");
+        let server = runtime.block_on(clock.finish(runtime.spawn(builder.start()), HURRY)).expect("it starts");
         Self { server, clock, hold, runtime, requests: AtomicU64::new(0), _site: site }
     }
 
     pub(super) fn stop(self) {
         let Self { server, clock, hold, runtime, .. } = self;
-        runtime.block_on(clock.finish(runtime.spawn(server.drain()))).expect("it drains");
+        runtime.block_on(clock.finish(runtime.spawn(server.drain()), HURRY)).expect("it drains");
         drop(hold);
     }
 
@@ -127,7 +129,7 @@ impl VirtualNode {
         let address = self.server.base().replace("http://", "");
         let kind = format!("application/json\r\nidempotency-key: {}", self.requests.fetch_add(1, Ordering::SeqCst));
         let request = self.runtime.spawn_blocking(move || Answer::of(&address, method, &path, &token, &kind, &body));
-        self.runtime.block_on(self.clock.finish(request))
+        self.runtime.block_on(self.clock.finish(request, REQUEST_PATIENCE))
     }
 
     pub(super) fn get(&self, path: &str) -> Value {

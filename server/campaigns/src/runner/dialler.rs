@@ -193,6 +193,8 @@ impl Dialler {
                 run.idle = Some(Reason::Unavailable.idle().because("The node is shutting down."));
             } else if self.tenant.awaits_opt_outs(self.term) {
                 run.idle = Some(Reason::Unavailable.idle().because("Opt-outs from a time without a leader are being stored."));
+            } else if self.tenant.parts.store.uploads(self.tenant.id).is_importing() {
+                run.idle = Some(Reason::Unavailable.idle().because("A do-not-call file is being imported."));
             } else if !view.has_queue {
                 run.idle = Some(Reason::NoQueue.idle());
             } else if run.dial(&self.tenant, &mut self.ledger, &self.data, view, most).await? {

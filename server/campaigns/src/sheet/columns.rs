@@ -211,6 +211,12 @@ impl Reading {
                 column.used_as = Some(Use::Address);
             }
         }
+        // In an untidy list most cells may be faulty, and each must be named.
+        if self.channel.is_none() && !columns.iter().any(|column| column.is(Use::Address)) {
+            let has_address =
+                |column: &&mut Column| column.is_open() && values(sample, column.at).any(|value| self.is_address(value));
+            columns.iter_mut().filter(has_address).for_each(|column| column.used_as = Some(Use::Address));
+        }
     }
 
     /// Why a table cannot be read with these columns.
@@ -270,6 +276,15 @@ impl Column {
     /// Whether neither the user nor its header has said what it is.
     fn is_open(&self) -> bool {
         !self.is_declared && self.is(Use::Attribute)
+    }
+
+    /// Whether its header or its values suggest time zones, and the user has not said what it is.
+    pub(super) fn may_hold_zones(&self) -> bool {
+        let header = key(&self.name);
+        let is_zone = |value: &String| value.contains('/') && jiff::tz::TimeZone::get(value).is_ok();
+        self.is_open()
+            && (["timezone", "gmt", "utcoffset", "时区"].iter().any(|part| header.contains(part))
+                || self.examples.iter().any(is_zone))
     }
 
     pub(super) fn meaning(&self, value: &str) -> Option<&str> {

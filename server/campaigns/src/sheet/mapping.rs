@@ -29,7 +29,7 @@ pub(super) enum Use {
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct Mapping {
     pub(super) columns: BTreeMap<String, Use>,
-    /// By column and value: `allow`, `consent`, `refuse` or `skip`, or else a country or a time zone.
+    /// By column and value: `allow`, `consent`, `refuse`, `do_not_call` or `skip`, or else a country or a time zone.
     pub(super) values: BTreeMap<String, BTreeMap<String, String>>,
 }
 

@@ -132,3 +132,20 @@ fn an_entry_has_a_scope_and_a_campaign_says_whether_it_heeds_the_register() {
         assert_eq!(upload(&api, &format!("{campaign}/import"), file)["do_not_call"], stopped, "{register}");
     }
 }
+
+#[test]
+fn a_refusal_reaches_the_do_not_call_list_or_the_result_says_that_it_does_not() {
+    let (_trunk, _site, _node, api) = centre();
+    let campaign = api.create(settings("May"), json!([]));
+    let file = "phone,status,gmt_offset_now\n3125550140,DNC,-8.00\n3125550141,NI,-6.00\n";
+    let read = mapped(&api, &campaign, &json!({ "values": { "status": { "DNC": "do_not_call", "NI": "refuse" } } }), file);
+    assert_eq!([&read["listed"], &read["refused_only_here"]], [1, 1], "{read}");
+    assert!(read["warnings"][0]["message"].to_string().contains("gmt_offset_now"), "{read}");
+    let is_listed = |number| api.ok("POST", "do-not-call/check", json!({ "address": number }))["listed"] == true;
+    assert_eq!(["3125550140", "3125550141"].map(is_listed), [true, false]);
+
+    let unclear = upload(&api, &format!("{campaign}/import"), "phone,Do not call\n3125550142,Allow\n");
+    assert_eq!(unclear["columns"][1]["unmapped_values"], json!(["Allow"]));
+    let untidy = upload(&api, "do-not-call/import", "Number,Who\n1-312-555-0163,Jo\n555-0165,\n312XXXXXXX,\n");
+    assert_eq!([&untidy["added"], &untidy["invalid"]], [1, 2], "{untidy}");
+}
