@@ -92,7 +92,7 @@ impl Centre {
     fn open(is_recorded: bool) -> Self {
         let customer = Party::new(CALLER);
         let agents = TONES.map(Party::new);
-        let keys = format!("record = {is_recorded}\ndial = ['+1555*']\nsip.media_timeout_s = 10");
+        let keys = format!("record = {is_recorded}\ndial = ['+1555*']\nsip.media_timeout_s = 10\nsip.drain_s = 0");
         let tables = format!("{LOOPBACK}server = '{}'\n{}", customer.uri(), phones(&agents.each_ref().map(Party::uri)));
         let site = site(&keys, &tables);
         prompt(&site, "prompts/en/consent", 1_300.0, 2_000);
@@ -333,17 +333,24 @@ impl<'a> Call<'a> {
             .unwrap_or_default()
     }
 
-    /// An agent keeps their own call's contact if nobody was dialled.
+    /// A call that nobody answered may leave its contact with an agent, or in the queue after a transfer.
     fn tidy_up(&mut self) -> Result<(), String> {
-        for at in 0..3 {
-            if let Some(claim) = self.centre.seat(at)["claims"].get(0) {
-                self.centre.node.act(at as u64 + 1, &json!({ "act": "end", "claim": claim["claim"] }));
-            }
-        }
         for party in self.centre.agents.iter_mut().chain([&mut self.centre.customer]) {
             party.unplugged_until_ms = 0;
         }
-        (0..5).try_for_each(|_| self.step())?;
+        for _ in 0..10 {
+            for at in 0..3 {
+                if let Some(claim) = self.centre.seat(at)["claims"].get(0) {
+                    self.centre.node.act(at as u64 + 1, &json!({ "act": "end", "claim": claim["claim"] }));
+                }
+                self.centre.make_ready(at);
+            }
+            (0..5).try_for_each(|_| self.step())?;
+            if self.centre.node.call().is_none() && self.centre.node.get("contacts")["contacts"] == json!([]) {
+                break;
+            }
+            self.behave()?;
+        }
         let is_left = self.centre.agents.iter().chain([&self.centre.customer]).any(|party| party.dialog.is_some());
         if is_left { Err("a phone is left in a call that has ended".to_owned()) } else { Ok(()) }
     }
