@@ -10,7 +10,7 @@ mod node;
 mod party;
 
 use super::{LOOPBACK, phones, prompt, site, story};
-use crate::support::sip::{AGENT, CALLER, COLLEAGUE, SUPERVISOR};
+use crate::support::sip::{AGENT, CALLER, COLLEAGUE, SUPERVISOR, until};
 use node::{FRAME_MS, VirtualNode};
 use party::Party;
 use serde_json::{Value, json};
@@ -20,6 +20,8 @@ const TONES: [f32; 3] = [AGENT, COLLEAGUE, SUPERVISOR];
 const STEP_MS: u64 = 100;
 /// For the node to act on a hang-up.
 const REACTION_MS: u64 = 2_000;
+/// Audio may be on its way for this long.
+const BRIEF_MS: u64 = 200;
 const UNPLUGGED_MS: u64 = 45_000;
 /// Three dead phones in a row, each with its SIP timeout.
 const RECOVERY_MS: u64 = 150_000;
@@ -72,6 +74,7 @@ struct Call<'a> {
     is_outgoing: bool,
     /// For a failure's message.
     actions: Vec<String>,
+    acted_ms: u64,
     /// Which agents the customer has heard since those picked up, and whether they ever heard one.
     has_heard: [bool; 3],
     has_heard_any: bool,
@@ -122,6 +125,7 @@ impl<'a> Call<'a> {
             conversation: String::new(),
             is_outgoing: seed % 2 == 1,
             actions: Vec::new(),
+            acted_ms: 0,
             has_heard: [false; 3],
             has_heard_any: false,
             may_end_ms: None,
@@ -150,8 +154,9 @@ impl<'a> Call<'a> {
         self.centre.node.now_ms()
     }
 
+    /// Audio from before the last action may still be arriving.
     fn is_talking(&self) -> bool {
-        TONES.iter().any(|hertz| self.centre.customer.hears(*hertz))
+        self.now_ms() > self.acted_ms + BRIEF_MS && TONES.iter().any(|hertz| self.centre.customer.hears(*hertz))
     }
 
     fn step(&mut self) -> Result<(), String> {
@@ -209,10 +214,11 @@ impl<'a> Call<'a> {
             (None, Action::PhoneHold) => self.has_customer_held = true,
             _ => {}
         }
+        self.acted_ms = now_ms;
         let Centre { node, customer, agents } = &mut *self.centre;
         let party = agents.get_mut(at).unwrap_or(customer);
         let with_claim = |mut command: Value| {
-            command["claim"] = node.get(&format!("seats/{seat}"))["claims"][0]["claim"].take();
+            command["claim"] = node.get(&format!("seats/{seat}"))["claims"][0]["claim"].clone();
             node.act(seat, &command).then_some(now_ms)
         };
         let invited_ms = match action {
@@ -314,16 +320,23 @@ impl<'a> Call<'a> {
     fn check_outcome(&mut self) -> Result<(), String> {
         let items = self.items();
         let is_served = items.iter().any(|item| item["exit"] == "served");
-        let records = self.centre.node.get(&format!("calls?conversation={}", self.conversation));
-        // Less than that may end before its first frame has arrived.
-        let is_brief = records["calls"][0]["talk_ms"].as_u64().is_some_and(|ms| (1..=2 * STEP_MS).contains(&ms));
         if self.was_talking && !is_served && !self.has_vanished {
             return Err("a conversation does not count as served".to_owned());
         }
-        if is_served && !self.has_heard_any && !is_brief && !self.has_vanished && !self.has_customer_held {
+        if is_served && !self.has_heard_any && !self.has_vanished && !self.has_customer_held && !self.was_brief() {
             return Err("a customer who heard nobody counts as served".to_owned());
         }
         Ok(())
+    }
+
+    /// Whether the two were connected for too short a time to hear anything. The history is written on the real clock.
+    fn was_brief(&self) -> bool {
+        let path = format!("calls?conversation={}", self.conversation);
+        let talk_ms = until("the call's record", || {
+            self.centre.node.advance();
+            self.centre.node.get(&path)["calls"][0]["talk_ms"].as_u64()
+        });
+        (1..=BRIEF_MS).contains(&talk_ms)
     }
 
     fn items(&self) -> Vec<Value> {
@@ -380,22 +393,22 @@ fn run(is_recorded: bool, seeds: Range<u64>) {
 
 #[test]
 fn nobody_is_stranded_or_cut_off_without_recording() {
-    run(false, 0..12);
+    run(false, 0..24);
 }
 
 #[test]
 fn nobody_is_stranded_or_cut_off_with_recording() {
-    run(true, 12..24);
+    run(true, 24..72);
 }
 
 mod nightly {
     #[test]
     fn many_calls_without_recording() {
-        super::run(false, 100..250);
+        super::run(false, 100..500);
     }
 
     #[test]
     fn many_calls_with_recording() {
-        super::run(true, 300..450);
+        super::run(true, 500..900);
     }
 }
