@@ -248,7 +248,7 @@ impl Call {
                 let Some(colleague) = self.successor() else {
                     // A caller who has heard no agent yet is owed another.
                     let is_phone = self.connection(leg).is_some_and(|phone| phone.is_answered());
-                    let is_owed = is_phone && self.stage == Stage::Queue && !self.audio.was_live && !self.is_agents_call();
+                    let is_owed = is_phone && self.stage == Stage::Queue && !self.was_live() && !self.is_agents_call();
                     return if is_owed { self.give_up_on(leg).await } else { self.end(Cause::Agent).await };
                 };
                 return if self.leave_to(agent, colleague).await? { Ok(()) } else { self.give_up_on(leg).await };

@@ -16,8 +16,6 @@ pub struct State {
     pub is_in_intro: bool,
     /// The customer and an agent are connected, even if on hold.
     pub is_bridged: bool,
-    /// They have heard each other at some time.
-    pub was_live: bool,
     pub is_held: bool,
     pub is_held_by_phone: bool,
     /// A consulted colleague speaks to the customer too.
@@ -51,6 +49,11 @@ impl Call {
     pub(super) fn faces_customer(&self, party: &Party) -> bool {
         let is_there = party.is_connected && (party.agent.has_accepted || matches!(party.kind, Kind::Assistant(_)));
         is_there && party.agent.role.is_none_or(|role| role.is_open() || role == Role::Consult && self.audio.is_merged)
+    }
+
+    /// Whether the customer has had any time to hear somebody.
+    pub(super) fn was_live(&self) -> bool {
+        self.customer.as_ref().is_some_and(|customer| !customer.talk.elapsed().is_zero())
     }
 
     fn plan(&self) -> Plan {
@@ -106,7 +109,6 @@ impl Call {
             drop(self.talk.advice.take());
             self.hush().await;
         }
-        self.audio.was_live |= is_bridged && !self.audio.is_held;
         if is_bridged {
             self.introduce_assistant();
         }
@@ -174,11 +176,13 @@ impl Call {
     pub(super) async fn reset_controls(&mut self) -> Step {
         // The next consultation is private again.
         self.audio.is_merged &= self.outside.is_some() || self.view.agents.iter().any(is_colleague);
-        let owner =
-            self.parties.iter().find(|party| party.agent.has_accepted && party.agent.role.is_none()).map(|party| party.agent.offer);
+        let owner = self.parties.iter().find(|party| party.agent.has_accepted && party.agent.role.is_none());
+        // A colleague may have pressed their own Hold key before they got the contact.
+        let is_held = owner.is_some_and(|party| matches!(&party.kind, Kind::Phone { connection: Some(phone) } if phone.held_unprobed_since.is_some() && party.is_connected));
+        let owner = owner.map(|party| party.agent.offer);
         if std::mem::replace(&mut self.audio.controlled_by, owner) != owner && !self.is_over {
-            (self.audio.is_merged, self.audio.is_held_by_phone) = (false, false);
-            self.hold(SeatId::NONE, false).await?;
+            (self.audio.is_merged, self.audio.is_held_by_phone) = (false, is_held);
+            self.hold(SeatId::NONE, is_held).await?;
             self.pause(SeatId::NONE, false).await?;
         }
         Ok(())

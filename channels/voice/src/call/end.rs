@@ -108,7 +108,8 @@ impl Call {
         self.hear_out().await;
         let cause = self.decided(cause);
         let result = self.result_at_end(cause, unconnected);
-        let has_talked = self.audio.is_bridged && !self.audio.is_held;
+        let was_live = self.was_live();
+        let has_talked = was_live && self.audio.is_bridged && !self.audio.is_held;
         let owner = self.parties.iter().map(|party| party.agent).find(|agent| agent.has_accepted && agent.role.is_none());
         // These two reasons say more than the cause does.
         let said = if matches!(unconnected, Failure::Rejected | Failure::Invalid) { unconnected.slug() } else { cause.slug() };
@@ -123,7 +124,7 @@ impl Call {
         }
         let was_ringing = matches!(self.stage, Stage::Dialling(Dialling::Ringing | Dialling::EarlyMedia));
         // The agent may hang up during the announcement.
-        let is_unheard = was_ringing || (cause == Cause::Agent && self.stage == Stage::Queue && !self.audio.was_live);
+        let is_unheard = was_ringing || (cause == Cause::Agent && self.stage == Stage::Queue && !was_live);
         match (cause, owner.filter(|agent| !agent.is_ai)) {
             (Cause::Shutdown | Cause::Failed, _) if !self.is_web => {
                 sweep::rescue(&self.slot.exchange, &self.log, Some(&self.line), &self.log.view(0).await?).await?
