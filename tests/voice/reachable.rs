@@ -32,6 +32,29 @@ fn an_agent_who_hangs_up_during_the_announcement_ends_their_own_call() {
 }
 
 #[test]
+fn a_carriers_failures_cost_a_callback_no_attempt() {
+    let [mut customer, mut agent] = [CALLER, AGENT].map(Phone::new);
+    let site = site("callback_key = '1'\ndial = ['+1555*']", &(carrier(&customer) + &phones(&[agent.uri()])));
+    site.edit("policy.toml", "callback_again_after", "callback_attempts = 1\ncallback_again_after");
+    for name in ["callback-done", "goodbye"] {
+        prompt(&site, &format!("prompts/en/{name}"), 0.0, 20);
+    }
+    let centre = Centre::of(site);
+    let mut caller = centre.call();
+    centre.told("queued");
+    caller.presses("1");
+    caller.is_hung_up_on();
+    centre.ready(1);
+    for status in ["503 Service Unavailable", "403 Forbidden", "486 Busy"] {
+        agent.answers();
+        let invite = customer.expect("INVITE");
+        customer.reply(&invite, status, "");
+        agent.is_hung_up_on();
+    }
+    assert_eq!(centre.told("ended callback_not_reached").iter().filter(|line| *line == "not_placed").count(), 2);
+}
+
+#[test]
 fn an_agent_sees_who_calls_and_cancels_the_callback_of_a_caller_who_got_through() {
     let [mut carrier_end, mut agent] = [CALLER, AGENT].map(Phone::new);
     let site = site("callback_key = '1'\ndial = ['+1555*']", &(carrier(&carrier_end) + &phones(&[agent.uri()])));

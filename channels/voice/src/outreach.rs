@@ -78,7 +78,7 @@ async fn place(exchange: Arc<Exchange>, line: Arc<Line>, attempt: OutboundAttemp
     // Nobody is called before there is something to say to them.
     let clips = tokio::time::timeout(SYNTHESIS_MAX, script.clips(&line));
     let needs_agents = matches!(script.mode, Mode::Progressive | Mode::Predictive);
-    let has_agents = async { !needs_agents || standby::connect_agents(&exchange, &line, log.conversation).await };
+    let has_agents = async { !needs_agents || standby::connect_agents(&exchange, &log).await };
     let (clips, has_agents) = tokio::join!(clips, has_agents);
     let clips = clips.map_err(|_| unavailable("the speech service is too slow"))??;
     if !has_agents {

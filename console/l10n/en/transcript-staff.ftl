@@ -109,6 +109,7 @@ call-item-held = Put on hold
 call-item-resumed = Taken off hold
 call-item-recording_started = Recording
 call-item-recording_paused = Recording paused
+call-item-not_placed = The carrier could not place the call; it will be tried again
 call-item-recording_lost = The recording could not be stored, in whole or in part
 call-ended-customer = The customer ended the call
 call-ended-silence = The connection to the customer was lost

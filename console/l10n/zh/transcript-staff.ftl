@@ -109,6 +109,7 @@ call-item-held = 已保持
 call-item-resumed = 已恢复通话
 call-item-recording_started = 录音
 call-item-recording_paused = 录音已暂停
+call-item-not_placed = 运营商未能接通，稍后会重试
 call-item-recording_lost = 录音未能保存，或仅保存了一部分
 call-ended-customer = 客户已挂断
 call-ended-silence = 与客户的连接已中断

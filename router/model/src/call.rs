@@ -49,6 +49,9 @@ pub enum CallEvent {
     Collected,
     /// The call's recording could not be stored, in whole or in part.
     RecordingLost,
+    /// The carrier failed before the customer's phone rang. The seat's callback is tried again later. In its first day, that costs none
+    /// of its attempts.
+    NotPlaced,
 }
 
 impl CallEvent {
@@ -70,12 +73,14 @@ impl CallEvent {
         Self::Forwarded,
         Self::Collected,
         Self::RecordingLost,
+        Self::NotPlaced,
     ];
 
     /// The first version of the deciding code that takes this event. Older nodes cannot read it, so check before logging one.
     pub const fn since(self) -> u32 {
         match self {
             Self::RecordingLost => crate::internal::since::LOST_RECORDINGS,
+            Self::NotPlaced => crate::internal::since::UNPLACED_CALLBACKS,
             _ if self as u8 <= Self::Speech as u8 => CALLS_SINCE,
             _ => crate::internal::since::CALL_DETAILS,
         }
@@ -100,6 +105,7 @@ impl CallEvent {
             Self::Forwarded => "forwarded",
             Self::Collected => "collected",
             Self::RecordingLost => "recording_lost",
+            Self::NotPlaced => "not_placed",
         }
     }
 

@@ -217,6 +217,7 @@ fn customer_actions() -> Vec<InboundAct<'static>> {
         AttemptAct::Skip { seat },
         AttemptAct::Answered,
         AttemptAct::Late,
+        AttemptAct::AnsweredFor { seat },
         AttemptAct::Unreachable { seat },
     ];
     actions.extend(steps.map(|step| step.with_data(BODY)));

@@ -86,3 +86,38 @@ fn a_pause_waits_for_a_customer_who_has_picked_up() {
     centre.has_result(1, "connected");
     assert_eq!(centre.seat(1)["presence"], "paused");
 }
+
+#[test]
+fn a_phone_that_still_rings_holds_up_no_colleague_and_gets_no_call() {
+    let [mut customer, mut slow, mut colleague] = [0.0, AGENT, COLLEAGUE].map(Phone::new);
+    let centre = Centre::of(dialling_site("", &(carrier(&customer) + &phones(&[slow.uri(), colleague.uri()]))));
+    centre.ready(1);
+    centre.ready(2);
+    centre.run_campaign("progressive", json!({}), 2);
+    slow.rings();
+    colleague.answers();
+    let row = row_of(&customer.answers());
+    customer.hears(&[COLLEAGUE]);
+    assert!(!customer.has("INVITE") && !slow.has("CANCEL"));
+    customer.hangs_up();
+    centre.has_result(row, "connected");
+
+    // There is no wrap-up.
+    let attempt = centre.get(&format!("/v1/tenants/1/campaigns/1/rows/{row}"))["attempts"][0].take();
+    let path = format!("/v1/tenants/1/campaign-calls/{}/opt-out", attempt["conversation"].as_str().expect("an id"));
+    assert_eq!([1, 2].map(|seat| centre.node.admin_request("POST", &path, centre.token(seat), "", "").status), [404, 204]);
+    assert!(centre.has_listed(row));
+}
+
+#[test]
+fn a_phone_that_vanishes_while_the_call_rings_cancels_it() {
+    let (centre, mut customer, mut agent) = centre("");
+    centre.run_campaign("progressive", json!({}), 1);
+    agent.answers();
+    customer.rings();
+    until("some audio", || (agent.audio.wire().sequence > 10).then_some(()));
+    agent.audio.wire().to = None;
+    customer.expect("CANCEL");
+    assert_eq!(centre.seat(1)["presence"], "not_responding");
+    assert_eq!(centre.last_record()["cause"], "agent");
+}

@@ -47,7 +47,7 @@ impl Clock {
     /// Waits for a task. A frame passes whenever it has been waited for so long, because it may wait for a timer.
     async fn finish<T>(&self, mut task: JoinHandle<T>, patience: Duration) -> T {
         loop {
-            let (_stop, stopped) = mpsc::channel::<()>();
+            let (_stop, stopped) = mpsc::sync_channel::<()>(0);
             tokio::select! {
                 done = &mut task => return done.expect("no panic"),
                 _ = spawn_blocking(move || stopped.recv_timeout(patience)) => self.advance().await,
@@ -60,7 +60,7 @@ pub(super) struct VirtualNode {
     server: Server,
     clock: Arc<Clock>,
     /// A paused runtime skips to its next timer whenever it is idle, unless a blocking task runs.
-    hold: mpsc::Sender<()>,
+    hold: mpsc::SyncSender<()>,
     runtime: Runtime,
     requests: AtomicU64,
     _site: Site,
@@ -69,7 +69,7 @@ pub(super) struct VirtualNode {
 impl VirtualNode {
     pub(super) fn start(site: Site) -> Self {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().expect("a runtime");
-        let (hold, held) = mpsc::channel::<()>();
+        let (hold, held) = mpsc::sync_channel::<()>(0);
         runtime.spawn_blocking(move || held.recv());
         let clock = Arc::new(Clock::default());
         let unlimited = Rate { per_second: 1_000_000, burst: 1_000_000 };

@@ -208,9 +208,11 @@ impl Call {
         };
         let (until, has_greeted) = (*answered + campaign.greeting.end() + CONNECT, campaign.greeting.has_begun());
         let (log, logging, data) = (self.log.clone(), campaign.logging.take(), campaign.script.attempt.task_data.clone());
+        let connected = self.slot.exchange.standby.connected_agent(log.tenant, log.conversation);
+        let answered = connected.map_or(AttemptAct::Answered, |seat| AttemptAct::AnsweredFor { seat });
         let mut report = Box::pin(async move {
             futures_util::future::OptionFuture::from(logging).await;
-            log.inbound(AttemptAct::Answered.with_data(data.as_bytes())).await.map(number)
+            log.inbound(answered.with_data(data.as_bytes())).await.map(number)
         });
         self.owns_contact = true;
         if campaign.script.mode.is_agentless() {

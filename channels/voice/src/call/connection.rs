@@ -1,5 +1,6 @@
 //! A [`Connection`]: one party's SIP dialog, the routes that are left to try for it, and what its call record needs.
 
+use super::Cause;
 use crate::config::Trunk;
 use crate::dialler::{Dialler, Route};
 use crate::line::Line;
@@ -79,6 +80,13 @@ impl Connection {
 
     pub(crate) fn summary(&self) -> sip::Summary {
         self.dialog.as_ref().map_or_else(|| self.last_attempt.clone(), sip::Leg::summary)
+    }
+
+    /// Whether the carrier was silent, or refused the call for a reason of its own, before it rang.
+    pub(super) fn was_not_placed(&self, cause: Cause) -> bool {
+        let sip = self.summary();
+        let is_carriers = sip.status.map_or(cause != Cause::Agent, |status| matches!(status, 401..=403 | 407 | 408 | 500..600));
+        is_carriers && sip.provisional <= Some(100)
     }
 
     /// Makes the call over a route. Its audio comes from the host that is returned.

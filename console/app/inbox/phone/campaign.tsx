@@ -35,7 +35,7 @@ function OptOut({ chat, label, isDone, record }: { chat: Chat; label: string; is
     <>
       {isDone
         ? <Badge id="campaign-opted-out" tone="warn">{t("campaign-opted-out")}</Badge>
-        : hasClaim(chat) && <Button small id="campaign-opt-out" icon={Ban} onClick={() => setAsking(true)}>{label}</Button>}
+        : (hasClaim(chat) || chat.isCampaignCall.value) && <Button small id="campaign-opt-out" icon={Ban} onClick={() => setAsking(true)}>{label}</Button>}
       {isAsking && <Confirm title={label} action={label} onClose={() => setAsking(false)} onConfirm={record}><p>{t("campaign-opt-out-text")}</p></Confirm>}
     </>
   );

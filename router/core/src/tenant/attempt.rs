@@ -85,12 +85,15 @@ impl Tenant {
             (AttemptAct::Dial { seat, .. } | AttemptAct::Skip { seat }, _) if !has_it(seat) => Err(Refusal::ClaimGone),
             (AttemptAct::Dial { node, .. }, AttemptStage::Preview) => Ok(Change::Dial { node }),
             (AttemptAct::Skip { .. }, AttemptStage::Preview) => Ok(Change::End(AttemptResult::Skipped)),
-            (AttemptAct::Answered, AttemptStage::Dialling) => match attempt.mode {
+            (AttemptAct::Answered | AttemptAct::AnsweredFor { .. }, AttemptStage::Dialling) => match attempt.mode {
                 Mode::Message => Err(Refusal::Unfit),
                 Mode::Preview => Ok(Change::Answered { agent: None, data: None }),
                 _ if open.is_some() => Err(Refusal::AlreadyOpen),
                 Mode::Agentless => Ok(Change::Answered { agent: None, data }),
-                Mode::Progressive | Mode::Predictive => Ok(Change::Answered { agent: self.agent_for(&attempt), data }),
+                Mode::Progressive | Mode::Predictive => {
+                    let connected = if let AttemptAct::AnsweredFor { seat } = act { Some(seat) } else { None };
+                    Ok(Change::Answered { agent: self.agent_for(&attempt, connected), data })
+                }
             },
             (AttemptAct::Late, _) if attempt.answered_at.is_some() => Ok(Change::Late),
             (AttemptAct::End(result), _) => Ok(Change::End(result)),
@@ -135,12 +138,13 @@ impl Tenant {
         ))
     }
 
-    /// Who can take an answered call now.
-    fn agent_for(&self, attempt: &Attempt) -> Option<Agent> {
+    /// Who can take an answered call now. `connected` comes before the other held agents.
+    fn agent_for(&self, attempt: &Attempt, connected: Option<SeatId>) -> Option<Agent> {
         let (plan, campaign) = (self.plan.as_ref().filter(|_| self.offer_fits())?, self.campaigns.all.get(&attempt.key.campaign)?);
         let (asked, queue) = self.request_of(campaign, attempt.account).ok()?;
         let kept = self.seat_slot(attempt.seat).and_then(|slot| self.seats.get(slot));
         let kept = kept.filter(|seat| seat.open && seat.engaged.is_empty()).map(|seat| seat.id);
+        let kept = kept.or(connected.filter(|seat| self.plan_holds(attempt.key.campaign).contains(seat)));
         let seat = kept.or_else(|| campaign.pacer.agent_for(self, plan, queue)).or_else(|| self.pausing_agent(attempt))?;
         Some(Agent { seat, asked })
     }
@@ -161,7 +165,7 @@ impl Tenant {
         self.campaigns.waiting.iter().find_map(|id| {
             let slot =
                 self.conversation_slot(*id).filter(|slot| self.conversations.get(*slot).is_some_and(|c| c.owner == Owner::Bot))?;
-            Some((slot, self.agent_for(&self.campaigns.attempt(*id)?)?))
+            Some((slot, self.agent_for(&self.campaigns.attempt(*id)?, None)?))
         })
     }
 

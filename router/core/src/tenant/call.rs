@@ -177,6 +177,7 @@ impl Tenant {
                 self.calls.0.remove(&id);
                 self.attempt_call_ended(id);
             }
+            CallEvent::NotPlaced => self.callback_not_placed(slot, seat),
             CallEvent::Answered => self.customer_answered(slot, 0),
             CallEvent::Forwarded if self.conversations.get(slot).is_some_and(|c| c.owner != Owner::Nobody) => {
                 let is_served = self.conversations.get(slot).is_some_and(|c| c.owner == Owner::Seat && !self.is_ai(c.seat));

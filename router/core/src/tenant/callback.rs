@@ -9,7 +9,7 @@
 //! back.
 
 use super::inbound::Asked;
-use super::state::{NOWHERE, Owner, Step};
+use super::state::{Conversation, NOWHERE, Owner, Step};
 use super::{Delta, Tenant, matching};
 use serde::{Deserialize, Serialize};
 use tidegate_model::internal::since;
@@ -19,6 +19,8 @@ use tidegate_model::{ContactId, Millis, SeatId, Timestamp};
 
 /// How long a contact that may come back waits for a free ticket before it asks again.
 pub(super) const AGAIN_AFTER: Millis = Millis(60_000);
+/// For how long a carrier's failures cost a callback no attempt.
+const EXCUSED_FOR: Millis = Millis(86_400_000);
 
 /// What a customer was promised in place of a wait.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -148,6 +150,18 @@ impl Tenant {
 
     /// The agent reached nobody: it is tried again, or the contact leaves.
     pub(super) fn callback_missed(&mut self, engagement: u32) -> ContactId {
+        self.end_callback_attempt(engagement, true)
+    }
+
+    /// The carrier has failed. After a day the number itself is the likely cause, and the attempt counts.
+    pub(super) fn callback_not_placed(&mut self, conversation: u32, seat: SeatId) {
+        let is_theirs = |c: &&Conversation| c.owner == Owner::Seat && c.seat == seat && self.is_called_back(conversation);
+        if let Some(c) = self.conversations.get(conversation).filter(is_theirs) {
+            self.end_callback_attempt(c.engagement, self.at.since(c.began_at) > EXCUSED_FOR);
+        }
+    }
+
+    fn end_callback_attempt(&mut self, engagement: u32, counts: bool) -> ContactId {
         let Some((contact, slot)) = self.engagements.get(engagement).map(|e| (e.contact, e.conversation)) else {
             return ContactId::NONE;
         };
@@ -156,7 +170,7 @@ impl Tenant {
         let (most, again_after) = rule.unwrap_or((1, Millis(0)));
         let due = self.at + again_after;
         let again = self.beside.callbacks.get_mut(&slot).is_some_and(|callback| {
-            callback.attempts = callback.attempts.saturating_add(1);
+            callback.attempts = callback.attempts.saturating_add(counts.into());
             callback.due = due;
             callback.attempts < most
         });

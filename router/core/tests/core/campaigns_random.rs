@@ -64,7 +64,14 @@ fn channel_acts(floor: &mut Floor, random: &mut Random, attempt: Attempt) {
         0..=3 => AttemptAct::Answered.with_data(b"{}"),
         4 | 5 => AttemptAct::End(random.pick(AttemptResult::ALL)).with_data(b""),
         6 => AttemptAct::Dial { seat, node }.with_data(b""),
-        7 => random.pick(&[AttemptAct::Late, AttemptAct::Skip { seat }, AttemptAct::Unreachable { seat }]).with_data(b""),
+        7 => random
+            .pick(&[
+                AttemptAct::Late,
+                AttemptAct::Skip { seat },
+                AttemptAct::Unreachable { seat },
+                AttemptAct::AnsweredFor { seat },
+            ])
+            .with_data(b""),
         8 | 9 => InboundAct::Call(Call::new(random.pick(&[CallEvent::Started, event]), NodeId(1), seat, b"")),
         _ => random.pick(&[
             InboundAct::Leave,

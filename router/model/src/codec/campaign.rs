@@ -15,6 +15,7 @@ const ANSWERED: u8 = 3;
 const LATE: u8 = 4;
 const END: u8 = 5;
 const UNREACHABLE: u8 = 6;
+const ANSWERED_FOR: u8 = 7;
 
 impl Writer<'_> {
     pub(super) fn campaign(&mut self, act: &CampaignAct<'_>) {
@@ -58,6 +59,10 @@ impl Writer<'_> {
             AttemptAct::Answered => self.out.push(ANSWERED),
             AttemptAct::Late => self.out.push(LATE),
             AttemptAct::End(result) => self.out.extend([END, result as u8]),
+            AttemptAct::AnsweredFor { seat } => {
+                self.out.push(ANSWERED_FOR);
+                self.u64(seat.0);
+            }
             AttemptAct::Unreachable { seat } => {
                 self.out.push(UNREACHABLE);
                 self.u64(seat.0);
@@ -97,6 +102,7 @@ impl<'a> Reader<'a> {
             ANSWERED => AttemptAct::Answered,
             LATE => AttemptAct::Late,
             END => AttemptAct::End(self.one_of(AttemptResult::ALL)?),
+            ANSWERED_FOR => AttemptAct::AnsweredFor { seat: SeatId(self.u64()?) },
             UNREACHABLE => AttemptAct::Unreachable { seat: SeatId(self.u64()?) },
             _ => return Err(CodecError::Field { offset }),
         })

@@ -139,6 +139,11 @@ pub enum AttemptAct {
     },
     /// A person answered. Except in preview mode, a contact begins.
     Answered,
+    /// As [`Self::Answered`], while some agents' phones are still being connected.
+    AnsweredFor {
+        /// An agent whose audio is up. They get the call if the campaign still holds them.
+        seat: SeatId,
+    },
     /// The agent's audio joined after [`CONNECT_WITHIN`]. The call goes on, but counts as abandoned.
     Late,
     /// The result is known.
@@ -181,7 +186,11 @@ impl AttemptAct {
 
     /// The first version of the deciding code that takes it.
     pub const fn since(self) -> u32 {
-        if matches!(self, Self::Unreachable { .. }) { super::since::STANDBY } else { super::since::CAMPAIGNS }
+        if matches!(self, Self::AnsweredFor { .. } | Self::Unreachable { .. }) {
+            super::since::STANDBY
+        } else {
+            super::since::CAMPAIGNS
+        }
     }
 
     /// The act as a channel submits it. `data` is the task data of a contact that it begins, and may be empty.

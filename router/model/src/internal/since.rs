@@ -133,3 +133,5 @@ pub const VOICE_TRANSCRIPTS: u32 = 11;
 pub const STANDBY: u32 = 11;
 /// A call's transcript says when its recording could not be stored. It changes no decision.
 pub const LOST_RECORDINGS: u32 = 11;
+/// A callback that the carrier did not place costs none of its attempts.
+pub const UNPLACED_CALLBACKS: u32 = 11;

@@ -5,6 +5,7 @@ use super::preview::script;
 use super::reports;
 use super::supervisor::Runner;
 use super::tenant::{Tenant, busy};
+use crate::address::Channel;
 use crate::data::{Campaign, Data};
 use crate::error::{Error, Result, text};
 use crate::operation::{NoBody, NoContent, Request, route};
@@ -14,7 +15,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use tidegate_channels::internal::{OptOutBy, SentNote, verified_customer};
 use tidegate_feature::internal::{Access, Route};
-use tidegate_model::{ConversationId, Timestamp};
+use tidegate_model::call::CallEvent;
+use tidegate_model::output::Item;
+use tidegate_model::{ConversationId, Millis, Timestamp};
 use tidegate_services::internal::wall_ms;
 use utoipa::ToSchema;
 
@@ -70,6 +73,9 @@ struct Customer {
     id: Option<String>,
 }
 
+/// A customer may say “never call again” and hang up, in a queue without wrap-up.
+const OPT_OUT_AFTER_CALL: Millis = Millis(15 * 60_000);
+
 pub(super) fn operations() -> [Route<Runner>; 4] {
     const RECIPIENT: &str = "/v1/tenants/{tenant}/campaign-replies/{conversation}";
     const CUSTOMER: &str = "/v1/tenants/{tenant}/campaign-replies/{conversation}/customer";
@@ -93,6 +99,11 @@ fn unknown() -> Error {
 impl Customer {
     /// If the agent serves the conversation or is wrapping it up.
     async fn of(runner: &Runner, request: &Request) -> Result<Self> {
+        Self::served_within(runner, request, None).await
+    }
+
+    /// The same, or if they had a call in it that ended less than `grace` ago.
+    async fn served_within(runner: &Runner, request: &Request, grace: Option<Millis>) -> Result<Self> {
         let tenant = runner.tenant(request.tenant);
         let seat = request.seat.ok_or_else(Error::forbidden)?;
         let id =
@@ -100,14 +111,29 @@ impl Customer {
         tenant.catch_up().await?;
         let asked = tenant.node().query(tenant.id, move |machine| (machine.seat_snapshot(seat), machine.conversation(id)));
         let (desk, conversation) = asked.await.map_err(busy)?;
-        if !desk.is_some_and(|desk| desk.claims.iter().any(|claim| claim.conversation == id)) {
+        let has_claim = desk.is_some_and(|desk| desk.claims.iter().any(|claim| claim.conversation == id));
+        if !has_claim && grace.is_none() {
             return Err(unknown());
         }
         let items = transcript(&tenant, id, Timestamp(u64::MAX)).await?;
+        let now = tenant.node().cell().log_time();
+        let mut since_assigned = items.iter().skip_while(|item| item.item != Item::Assigned { seat });
+        let call_end =
+            since_assigned.find(|item| matches!(item.item, Item::Call { event: CallEvent::Ended, .. } | Item::Ended { .. }));
+        let had_call = items.iter().any(|item| matches!(item.item, Item::Call { .. }));
+        let is_recent = had_call && call_end.is_some_and(|end| Some(now.since(end.at)) < grace);
+        if !has_claim && !is_recent {
+            return Err(unknown());
+        }
+        // An ended conversation may have left memory. Any line can read the number of its call.
+        let line = || {
+            tenant.parts.accounts.of(tenant.id).accounts.iter().find(|known| known.channel == Channel::Voice).map(|line| line.id)
+        };
+        let account = conversation.map(|view| view.account).or_else(|| line().filter(|_| had_call));
         let note = items.iter().rev().find_map(SentNote::read);
         let mut addresses: BTreeSet<_> = note.iter().map(|note| note.to.clone()).collect();
         let can_reach_out = |account: &_| tenant.parts.accounts.of(tenant.id).accounts.iter().any(|known| known.id == *account);
-        if let Some(account) = conversation.map(|view| view.account).filter(can_reach_out) {
+        if let Some(account) = account.filter(can_reach_out) {
             match tenant.route(account).address(id).await {
                 Err(cause) if addresses.is_empty() => return Err(busy(cause)),
                 address => addresses.extend(address.unwrap_or_default().map(reports::standard)),
@@ -190,7 +216,7 @@ async fn close(runner: Arc<Runner>, request: Request, body: CampaignRowToClose) 
 }
 
 pub(super) async fn opt_out(runner: Arc<Runner>, request: Request, _: NoBody) -> Result<NoContent> {
-    let customer = Arc::new(Customer::of(&runner, &request).await?);
+    let customer = Arc::new(Customer::served_within(&runner, &request, Some(OPT_OUT_AFTER_CALL)).await?);
     let CampaignCustomer { addresses, open_rows, .. } = Arc::clone(&customer).view().await?;
     if addresses.is_empty() {
         return Err(Error::refused(text(

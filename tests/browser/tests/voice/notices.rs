@@ -10,13 +10,13 @@ async fn the_desk_cancels_a_callback_and_shows_a_campaigns_ringing_call() {
     let silent_carrier = UdpSocket::bind("127.0.0.1:0").expect("a port");
     let server = format!("server = 'sip:{}'", silent_carrier.local_addr().expect("an address"));
     let node = start("queue = 'sales'\ncallback_key = '1'\ndial = ['+1*']", &server).await;
-    SippCaller::call(&node.sip(), '1').ends_well();
+    SippCaller::call(node.sip(), '1').ends_well();
     let browser = ready_desk(&node).await;
     accept(&browser).await;
     browser.until("document.querySelector('.call[data-state=ringing]')").await;
     browser.press("#call-hang-up").await;
 
-    let caller = SippCaller::call(&node.sip(), '5');
+    let caller = SippCaller::call(node.sip(), '5');
     accept(&browser).await;
     browser.until(IN_CALL).await;
     browser.press_when_ready("#cancel-callback").await;

@@ -51,6 +51,8 @@ pub(crate) struct Summary {
     pub provisional: Option<u16>,
     /// The Reason header (RFC 3326) with which the peer ended it.
     pub reason: String,
+    /// How many refreshes and probes the peer has responded to.
+    pub refreshes: u32,
 }
 
 pub(super) enum Command {

@@ -449,6 +449,7 @@ impl Dialog {
             }
             return;
         };
+        self.summary.lock().refreshes += 1;
         let pause_s = response.number("Retry-After");
         match response.status().unwrap_or_default() {
             ..300 => {
