@@ -73,6 +73,7 @@ struct DoNotCallEntry {
     address: String,
     listed: bool,
     source: Option<Source>,
+    #[schema(value_type = Option<String>)]
     scope: Option<Scope>,
     added_at_ms: Option<u64>,
     /// The earlier name of `added_at_ms`.

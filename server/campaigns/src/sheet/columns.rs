@@ -57,7 +57,8 @@ enum Role {
 pub(crate) struct Column {
     pub(super) name: String,
     role: Role,
-    /// Null if it may be about consent, and holds every line until it is mapped.
+    /// One of a mapping's uses, such as `address`. Null if it may be about consent, and holds every line until it is mapped.
+    #[schema(value_type = Option<String>)]
     pub(super) used_as: Option<Use>,
     examples: Vec<String>,
     /// The first 100 values that hold their lines until they are mapped.

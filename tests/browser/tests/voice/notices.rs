@@ -15,6 +15,7 @@ async fn the_desk_cancels_a_callback_and_shows_a_campaigns_ringing_call() {
     accept(&browser).await;
     browser.until("document.querySelector('.call[data-state=ringing]')").await;
     browser.press("#call-hang-up").await;
+    browser.press_when_ready(".wrapup button").await;
 
     let caller = SippCaller::call(node.sip(), '5');
     accept(&browser).await;
