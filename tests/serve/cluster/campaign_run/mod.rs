@@ -164,7 +164,7 @@ fn check_row(row: &Value, callee: Callee, invites: usize) -> usize {
 fn campaign_with_a_killed_leader(rows: usize, agents: u64) -> Vec<Option<u64>> {
     let mut centre = Centre::open(agents);
     let few = |callee: Callee, from: usize| (from..from + rows / 50).map(|at| callee.number(4, at)).collect::<Vec<_>>();
-    let (asleep, by_key, by_request) = (few(Callee::Invalid, 6_000), few(Callee::OptsOut, 7_000), few(Callee::Person, 8_000));
+    let (asleep, by_key, by_request) = (few(Callee::NoAnswer, 6_000), few(Callee::OptsOut, 7_000), few(Callee::Person, 8_000));
     let list = list(rows - 3 * asleep.len(), 2..8);
     let awake = list.iter().map(|(_, number)| number).chain(&by_key).chain(&by_request);
     let campaign = centre.api.create(settings(2, "08:00-18:00"), [rows_at(2, &asleep), rows_at(12, awake)].concat().into());
@@ -200,7 +200,7 @@ fn campaign_with_a_killed_leader(rows: usize, agents: u64) -> Vec<Option<u64>> {
         |after| centre.api.get(&format!("{campaign}/rows?limit=1000&after={after}"))["rows"].as_array().expect("rows").clone();
     let stored: Vec<_> = (0..rows).step_by(1_000).flat_map(page).collect();
     let mut callees: BTreeMap<_, _> = list.into_iter().map(|(callee, number)| (number, callee)).collect();
-    callees.extend(asleep.into_iter().map(|number| (number, Callee::Invalid)));
+    callees.extend(asleep.into_iter().map(|number| (number, Callee::NoAnswer)));
     for row in &stored {
         let number = row["addresses"][0].as_str().expect("a number").to_owned();
         let invites = invites.get(&number).copied().unwrap_or(0);
