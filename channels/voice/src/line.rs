@@ -75,7 +75,7 @@ pub(crate) struct Line {
     refusals: Arc<Refusals>,
     counts: Arc<Mutex<BTreeMap<&'static str, u64>>>,
     is_supported: AtomicBool,
-    /// Campaigns' calls in a row that the carrier gave up on without ringing.
+    /// Campaigns' calls and callbacks in a row that the carrier gave up on without ringing.
     unrung: AtomicU64,
 }
 
@@ -266,7 +266,7 @@ impl Line {
         own.map(|(_, dialog)| dialog.clone()).collect()
     }
 
-    /// Notes how a campaign's call went. True once so many in a row have not rung that the carrier is the likely cause.
+    /// Notes how a campaign's call or a callback went. True once so many in a row have not rung that the carrier is the likely cause.
     pub(crate) fn rings_nobody(&self, is_unrung: bool) -> bool {
         if is_unrung {
             return self.unrung.fetch_add(1, Ordering::Relaxed) >= UNRUNG_MAX;

@@ -168,13 +168,15 @@ impl Reading {
         for column in progress.columns.iter().filter(|column| !has_zones && column.may_hold_zones()) {
             let name = shown(&column.name);
             let en = format!(
-                "“{name}” may be the customer's time zone, but calling hours follow the number. To use it, map it to zone."
+                "“{name}” may be the customer's time zone, but calling hours follow the number. To use it, map it to zone, and any offsets to zones."
             );
             each(
                 line.max(1),
                 Found::Warning(text(
                     en,
-                    format!("“{name}”可能是客户的时区，但联系时段目前按号码判断。如需使用，请将其映射为时区。"),
+                    format!(
+                        "“{name}”可能是客户的时区，但联系时段目前按号码判断。如需使用，请将该列映射为时区，并把其中的时差值映射为具体时区。"
+                    ),
                 )),
             )?;
         }

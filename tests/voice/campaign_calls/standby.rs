@@ -121,3 +121,22 @@ fn a_phone_that_vanishes_while_the_call_rings_cancels_it() {
     assert_eq!(centre.seat(1)["presence"], "not_responding");
     assert_eq!(centre.last_record()["cause"], "agent");
 }
+
+#[test]
+fn a_phone_that_vanishes_just_before_the_answer_loses_the_call_to_a_colleague() {
+    let [mut customer, mut agent, mut colleague] = [0.0, AGENT, COLLEAGUE].map(Phone::new);
+    let centre = Centre::of(dialling_site("", &(carrier(&customer) + &phones(&[agent.uri(), colleague.uri()]))));
+    centre.ready(1);
+    centre.run_campaign("progressive", json!({ "on_machine": "connect" }), 1);
+    agent.answers();
+    let invite = customer.rings();
+    until("some audio", || (agent.audio.wire().sequence > 10).then_some(()));
+    agent.audio.wire().to = None;
+    customer.picks_up(&invite);
+    centre.first(1, "claims");
+    centre.ready(2);
+    colleague.answers();
+    customer.hears(&[COLLEAGUE]);
+    assert_eq!(centre.get("/v1/tenants/1/campaigns/1")["live"]["abandoned"], 1);
+    assert_eq!(centre.seat(1)["presence"], "not_responding");
+}

@@ -297,16 +297,14 @@ impl Call {
     /// What the end of the call means for its attempt.
     pub(super) fn result_at_end(&self, cause: Cause, failure: Failure) -> Option<AttemptResult> {
         let campaign = self.campaign.as_ref()?;
-        let summary = self.customer.as_ref().map(Connection::summary);
-        let is_unrung = |sip: &crate::sip::Summary| matches!(sip.status, Some(408 | 480 | 487)) && sip.provisional <= Some(100);
-        if self.line.rings_nobody(summary.as_ref().is_some_and(is_unrung)) {
+        if self.line.rings_nobody(self.customer.as_ref().is_some_and(Connection::is_unrung)) {
             return Some(AttemptResult::Failed);
         }
         if !self.is_dialling() {
             let is_cut = self.stage == Stage::Campaign(Phase::Greeting) && matches!(cause, Cause::Shutdown | Cause::Failed);
             return if is_cut { Some(AttemptResult::Lost) } else { campaign.result };
         }
-        let Some(sip) = summary else { return Some(AttemptResult::Cancelled) };
+        let Some(sip) = self.customer.as_ref().map(Connection::summary) else { return Some(AttemptResult::Cancelled) };
         Some(match (cause, failure) {
             (Cause::Shutdown | Cause::Failed, _) => AttemptResult::Lost,
             // A call that may have rung counts against the row's limits, so only one that never left is cancelled.

@@ -12,6 +12,11 @@ use tidegate_media::{LegId, Port, Room};
 use tidegate_model::internal::CallDirection;
 use tokio::time::Instant;
 
+/// A phone whose audio has stopped for this long is probed, and has twice as long to respond.
+const SILENCE_MAX: Duration = Duration::from_secs(1);
+/// Between two probes of a phone that is only muted.
+const PROBE_EVERY: Duration = Duration::from_secs(5);
+
 /// Dropping it hangs up.
 pub(crate) struct Connection {
     /// The version of the line that `trunk` refers to.
@@ -31,6 +36,10 @@ pub(crate) struct Connection {
     pub cut_off: Option<Instant>,
     /// While the peer has the call on hold: when it said so, or was last probed.
     pub held_unprobed_since: Option<Instant>,
+    /// For a phone that stood by: when it joined the call, until its audio has come.
+    pub unheard_since: Option<Instant>,
+    /// When its silence was probed last, and its responses until then.
+    probe: Option<(Instant, u32)>,
     pub talk: Stopwatch,
     pub hold: Stopwatch,
 }
@@ -65,6 +74,8 @@ impl Connection {
             began: Instant::now(),
             cut_off: None,
             held_unprobed_since: None,
+            unheard_since: None,
+            probe: None,
             talk: Stopwatch::default(),
             hold: Stopwatch::default(),
         }
@@ -80,6 +91,30 @@ impl Connection {
 
     pub(crate) fn summary(&self) -> sip::Summary {
         self.dialog.as_ref().map_or_else(|| self.last_attempt.clone(), sip::Leg::summary)
+    }
+
+    /// Whether its audio has stopped and it does not respond. Ask about once a second.
+    pub(super) async fn has_vanished(&mut self, room: &Room, leg: LegId) -> bool {
+        let has_spoken = room.statistics(leg).await.is_some_and(|audio| audio.packets_received() > 0);
+        if !has_spoken || room.silent_for(leg).await < Some(SILENCE_MAX) {
+            return false;
+        }
+        let responses = self.summary().refreshes;
+        match (self.probe, &self.dialog) {
+            (Some((at, before)), _) if responses == before => return at.elapsed() >= SILENCE_MAX * 2,
+            (last, Some(dialog)) if last.is_none_or(|(at, _)| at.elapsed() > PROBE_EVERY) => {
+                dialog.probe().await;
+                self.probe = Some((Instant::now(), responses));
+            }
+            _ => {}
+        }
+        false
+    }
+
+    /// Whether the carrier gave up on it without ringing. The customer's phone may be off.
+    pub(super) fn is_unrung(&self) -> bool {
+        let sip = self.summary();
+        matches!(sip.status, Some(408 | 480 | 487)) && sip.provisional <= Some(100)
     }
 
     /// Whether the carrier was silent, or refused the call for a reason of its own, before it rang.

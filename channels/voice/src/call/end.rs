@@ -8,7 +8,7 @@ use crate::sweep;
 use tidegate_answers::internal::form::Ending;
 use tidegate_model::call::CallEvent;
 use tidegate_model::input::{Closing, InboundAct, SeatAct};
-use tidegate_model::internal::{CallRecord, since};
+use tidegate_model::internal::{CallDirection, CallRecord, since};
 use tidegate_model::output::Item;
 use tidegate_model::task::{Task, TaskAction};
 use tidegate_model::{ReasonName, SeatId};
@@ -113,7 +113,11 @@ impl Call {
         let owner = self.parties.iter().map(|party| party.agent).find(|agent| agent.has_accepted && agent.role.is_none());
         // These two reasons say more than the cause does.
         let said = if matches!(unconnected, Failure::Rejected | Failure::Invalid) { unconnected.slug() } else { cause.slug() };
-        let is_carriers_fault = self.customer.as_ref().is_some_and(|customer| customer.was_not_placed(cause));
+        let is_carriers_fault = self.view.is_callback
+            && self.customer.as_ref().is_some_and(|customer| {
+                customer.direction == CallDirection::Outbound
+                    && (self.line.rings_nobody(customer.is_unrung()) || customer.was_not_placed(cause))
+            });
         let mut records = self.hang_up_all(said, unconnected).await;
         // Hanging up is the usual way to end a message.
         if self.finish_recording().await? == super::voicemail::DELIVERED && cause == Cause::Customer {
@@ -130,12 +134,7 @@ impl Call {
             (Cause::Shutdown | Cause::Failed, _) if !self.is_web => {
                 sweep::rescue(&self.slot.exchange, &self.log, Some(&self.line), &self.log.view(0).await?).await?
             }
-            (_, Some(agent))
-                if was_ringing
-                    && self.view.is_callback
-                    && is_carriers_fault
-                    && self.log.takes(CallEvent::NotPlaced.since()).await? =>
-            {
+            (_, Some(agent)) if was_ringing && is_carriers_fault && self.log.takes(CallEvent::NotPlaced.since()).await? => {
                 self.log.event(CallEvent::NotPlaced, agent.seat, "").await?;
             }
             (_, Some(agent)) if was_ringing && self.view.is_callback => {

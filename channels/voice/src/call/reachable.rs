@@ -8,6 +8,7 @@ use super::{Call, Cause, Step};
 use std::time::Duration;
 use tidegate_model::call::CallAgent;
 use tidegate_model::input::{InboundAct, SeatAct, TransferTo};
+use tidegate_model::internal::campaign::AttemptAct;
 use tidegate_model::output::Role;
 use tidegate_model::port::PortError;
 use tidegate_model::{ReasonName, SeatId};
@@ -15,6 +16,8 @@ use tokio::time::Instant;
 
 /// A phone on hold that has sent neither RTP nor RTCP for this long is asked whether it still has the call.
 const PROBE_AFTER: Duration = Duration::from_secs(6);
+/// A packet that comes this soon after a phone has joined proves nothing.
+const IN_FLIGHT: Duration = Duration::from_millis(200);
 /// How long a closed queue may be without agents before its callers are told.
 const UNSTAFFED_MAX: Duration = Duration::from_secs(2);
 /// A transfer may be waiting for a colleague who does not serve the queue.
@@ -27,6 +30,7 @@ pub(super) const fn is_colleague(agent: &CallAgent) -> bool {
 impl Call {
     pub(super) async fn keep_caller_reachable(&mut self) -> Step {
         self.probe_held_phones().await;
+        self.replace_vanished_phone().await?;
         self.follow_cut_off_phones().await?;
         self.give_up_on_agents().await?;
         self.leave_deserted_queue().await?;
@@ -45,6 +49,23 @@ impl Call {
                 phone.held_unprobed_since = Some(Instant::now());
             }
         }
+    }
+
+    /// A phone may die on standby just before it gets a campaign's call, which then counts as abandoned and goes to a colleague.
+    async fn replace_vanished_phone(&mut self) -> Step {
+        let mut vanished = None;
+        for party in &mut self.parties {
+            let Kind::Phone { connection: Some(phone) } = &mut party.kind else { continue };
+            let Some(since) = phone.unheard_since else { continue };
+            if self.room.silent_for(party.leg).await < Some(since.elapsed().saturating_sub(IN_FLIGHT)) {
+                phone.unheard_since = None;
+            } else if phone.has_vanished(&self.room, party.leg).await {
+                vanished = Some(party.leg);
+            }
+        }
+        let Some(leg) = vanished else { return Ok(()) };
+        self.log.attempt(AttemptAct::Late).await?;
+        self.give_up_on(leg).await
     }
 
     /// Whether the caller waits in a queue that is closed and has no ready agent. In doubt, they may go on waiting.

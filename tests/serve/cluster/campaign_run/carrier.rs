@@ -12,6 +12,8 @@ pub(super) const ANSWER_MS_MAX: u64 = 2_500;
 pub(super) const FAILS_AFTER_MS: u64 = 500;
 pub(super) const INBOUND_TALK_S: u64 = 6;
 pub(super) const INBOUND_EVERY_MS: u64 = 2_000;
+/// A phone goes on talking to the ports of a killed node. From a host of its own, it disturbs no call that gets those ports next.
+const PHONES_HOST: &str = "127.0.0.77";
 const TALKS: &str = r#"<nop><action><todouble assign_to="ms" variable="seconds"/><multiply assign_to="ms" value="1000"/></action></nop>
     <Reference variables="all"/><pause variable="ms"/>"#;
 
@@ -145,12 +147,16 @@ fn finish(status: &str, more: &str) -> String {
 
 impl Peer {
     /// `VOICE` in the scenario is a file with six seconds of this tone. SIPp reads it when it starts.
-    fn start(scenario: &str, hertz: f32) -> Self {
+    fn start(scenario: &str, hertz: f32, audio_host: &str) -> Self {
         let port = lease_ports(10);
         let voice = tempfile::NamedTempFile::new().expect("a file");
         std::fs::write(&voice, compress(8, &tone(hertz, 0..48_000))).expect("written");
         let scenario = scenario.replace("VOICE", &voice.path().to_string_lossy());
-        Self { program: sipp_at(port, &scenario, "-aa -trace_logs -log_file events -recv_timeout 300000"), port, _voice: voice }
+        Self {
+            program: sipp_at(port, &scenario, &format!("-mi {audio_host} -aa -trace_logs -log_file events -recv_timeout 300000")),
+            port,
+            _voice: voice,
+        }
     }
 
     pub(super) fn carrier(ear: &Ear) -> Self {
@@ -179,17 +185,21 @@ impl Peer {
             jumps.push(format!("<nop test=\"{callee:?}\" next=\"{callee:?}\"/>"));
             bodies.push(format!("<label id=\"{callee:?}\"/>{body}<nop next=\"end\"/>"));
         }
-        Self::start(&format!("{}{}{}<label id=\"end\"/><nop/>", invited("To", &tests), jumps.concat(), bodies.concat()), 440.0)
+        Self::start(
+            &format!("{}{}{}<label id=\"end\"/><nop/>", invited("To", &tests), jumps.concat(), bodies.concat()),
+            440.0,
+            "127.0.0.1",
+        )
     }
 
     /// Phones that answer at once and keep talking. They end an inbound call after the time that the caller's number gives.
     pub(super) fn agents() -> Self {
         let answers = invited("From", &(talk_time("From") + &capture("From", "[+]12129", "inbound")));
-        let answers = answers + &finish("200 OK", &sipp_offer("[media_port]"));
+        let answers = answers + &finish("200 OK", &sipp_offer("[media_port]").replace("127.0.0.1", PHONES_HOST));
         let speaks = r#"<nop><action><exec rtp_stream="VOICE,-1,8"/></action></nop>"#;
         let outbound = format!("<nop test=\"inbound\" next=\"inbound\"/>{speaks}{}<nop next=\"end\"/>", accept("BYE"));
         let inbound = format!("<label id=\"inbound\"/>{TALKS}{}{}", log("ended"), request("BYE", ""));
-        Self::start(&format!("{answers}{outbound}{inbound}<label id=\"end\"/><nop/>"), AGENT)
+        Self::start(&format!("{answers}{outbound}{inbound}<label id=\"end\"/><nop/>"), AGENT, PHONES_HOST)
     }
 
     pub(super) fn events(&self) -> Vec<Event> {

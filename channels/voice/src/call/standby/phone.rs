@@ -20,10 +20,7 @@ pub(super) const LINGER: Duration = Duration::from_secs(5);
 pub(super) const CONNECT_MAX: Duration = Duration::from_secs(15);
 /// The usual time from one attempt's end to the next one's start.
 const BETWEEN_ATTEMPTS: Duration = Duration::from_millis(500);
-/// A phone whose audio has stopped for this long is probed, and has twice as long to respond.
-const SILENCE_MAX: Duration = Duration::from_secs(1);
-/// Between two probes of a phone that is only muted.
-const PROBE_EVERY: Duration = Duration::from_secs(5);
+const LOOK_EVERY: Duration = Duration::from_millis(500);
 const EVENTS_MAX: usize = 256;
 const LEG: LegId = LegId(0);
 
@@ -123,11 +120,10 @@ impl Leg {
         }
         report.send_replace(State::Connected);
         wake.notify_one();
-        let mut looks = interval(SILENCE_MAX / 2);
-        let mut probe = None;
+        let mut looks = interval(LOOK_EVERY);
         loop {
             tokio::select! {
-                _ = looks.tick() => if self.has_vanished(&mut probe).await {
+                _ = looks.tick() => if self.connection.has_vanished(&self.room, LEG).await {
                     return State::Unreachable;
                 },
                 Some(event) = self.sip.recv() => match event {
@@ -146,24 +142,6 @@ impl Leg {
                 },
             }
         }
-    }
-
-    /// Whether its audio has stopped and it does not respond. `probe` is when it was probed last, and its responses until then.
-    async fn has_vanished(&self, probe: &mut Option<(Instant, u32)>) -> bool {
-        let has_spoken = self.room.statistics(LEG).await.is_some_and(|audio| audio.packets_received() > 0);
-        if !has_spoken || self.room.silent_for(LEG).await < Some(SILENCE_MAX) {
-            return false;
-        }
-        let responses = self.connection.summary().refreshes;
-        match (*probe, &self.connection.dialog) {
-            (Some((at, before)), _) if responses == before => return at.elapsed() > SILENCE_MAX * 2,
-            (last, Some(dialog)) if last.is_none_or(|(at, _)| at.elapsed() > PROBE_EVERY) => {
-                dialog.probe().await;
-                *probe = Some((Instant::now(), responses));
-            }
-            _ => {}
-        }
-        false
     }
 
     async fn connect(&mut self, dialler: Dialler) -> bool {
@@ -205,9 +183,10 @@ impl Leg {
 
     /// The dialog's events go on arriving here, so they are passed on until it ends.
     async fn hand_over(self, to: Handover) {
-        let Self { connection, room, mut sip, .. } = self;
+        let Self { mut connection, room, mut sip, .. } = self;
         room.move_leg(LEG, &to.room, to.leg).await;
         drop((room, to.room));
+        connection.unheard_since = Some(Instant::now());
         drop(to.reply.send(connection));
         while let Some(event) = sip.recv().await {
             (to.events)(event);
