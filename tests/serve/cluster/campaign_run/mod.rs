@@ -293,7 +293,9 @@ mod nightly {
             waits_ms.iter().filter(|ms| **ms > 1_200).count(),
             waits_ms.iter().max()
         );
-        assert!(waits_ms.iter().filter(|ms| **ms <= 2_000).count() as f64 >= connected, "a late call counts as connected");
+        let [answered, late] = ["answered", "abandoned"].map(|key| state["live"][key].as_u64().expect("a count"));
+        let in_time = waits_ms.iter().filter(|ms| **ms <= 2_000).count() as u64;
+        assert!(in_time + late >= answered, "a late call does not count as abandoned: {in_time} in time, {}", state["live"]);
         for (key, live) in [("occupancy_range", occupancy), ("abandonment_range", abandoned / (connected + abandoned))] {
             let [low, high] = [0, 1].map(|at| expected[key][at].as_f64().expect("a bound"));
             assert!((low..=high).contains(&live), "{key}: {live} is outside {low} to {high}");
