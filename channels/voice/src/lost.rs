@@ -97,6 +97,11 @@ impl Draft {
         own.max_by_key(|draft| draft.at_ms).unwrap_or_default()
     }
 
+    /// Whether anybody is known to have talked in the call.
+    pub(crate) fn has_talk(&self) -> bool {
+        self.legs.iter().any(|leg| leg.is_talking || leg.record.talk_ms > Some(0))
+    }
+
     /// Sends BYE to the carrier and the phones, which would otherwise keep the call until their own timeouts.
     pub(crate) fn hang_up(&self, line: &Arc<Line>) {
         let stack = &line.listener.stack;

@@ -15,6 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::call::{CallEvent, CallView, party};
 use tidegate_model::input::{Closing, ContactRequest, InboundAct, SeatAct};
+use tidegate_model::internal::campaign::AttemptAct;
 use tidegate_model::output::{Item, Outcome, Presence, Refusal};
 use tidegate_model::port::{PortError, TranscriptItem};
 use tidegate_model::task::{Task, TaskAction};
@@ -230,6 +231,10 @@ async fn settle(exchange: Arc<Exchange>, tenant: TenantId, seen: CallView) -> Re
             let is_own = holder == exchange.node.id();
             let (_, items) = last_call(&log).await?;
             let draft = lost::Draft::read(&log, &items).await;
+            // The log gives an answered call its agent a moment before the two can hear each other.
+            if view.is_campaign_attempt && view.owner().is_some() && !draft.has_talk() {
+                log.attempt(AttemptAct::Late).await?;
+            }
             let has_message = recording::recover(&log, &view, &items).await?;
             rescue(&exchange, &log, line.as_deref(), &log.view(0).await?).await?;
             if let Some(line) = line.as_ref().filter(|_| has_message) {
