@@ -540,8 +540,8 @@ def test_first_campaign(reader, centre):
     reader.run("list.csv")
     assert "Ada" in centre.read("results.csv")
     reader.run("api PUT")
-    carrier.answer("+12125550123")
     phone.answer("lin")
+    carrier.answer("+12125550123")
     reader.run("order-17")
     assert rows(centre)[1]["key"] == "order-17"
     mapped = json.loads(reader.run("leads.csv"))

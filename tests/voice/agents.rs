@@ -264,7 +264,7 @@ fn a_desk_that_connects_again_stays_muted_and_its_text_is_undelivered() {
     centre.ready(1);
     let (_caller, offer) = (centre.call(), centre.first(1, "offers"));
     let get = |seat, path: &str| centre.node.admin_request("GET", &format!("/v1/desk/{path}"), centre.token(seat), "", "");
-    assert_eq!(get(1, "calls").json(), json!({ "offered": [centre.conversation()] }));
+    assert_eq!(get(1, "calls").json(), json!({ "offered": [centre.conversation()], "campaign_running": false, "dialling": false }));
     centre.act(1, &json!({ "act": "accept", "offer": offer["offer"] }));
     centre.control(1, "mute");
     let sdp = format!(
