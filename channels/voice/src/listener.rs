@@ -58,8 +58,8 @@ impl Listener {
         let engine = engine.inspect_err(|_| stack.stop()).map_err(|error| error.to_string())?;
         let engine = engine.with_inner(settings.inner.as_ref().map(|inner| inner.advertise));
         // A program that runs on one thread keeps its audio there too, and on its own clock.
-        let runtime = Handle::current();
-        let engine = if runtime.runtime_flavor() == RuntimeFlavor::CurrentThread { engine.on(runtime) } else { engine };
+        let one_thread = Handle::current().runtime_flavor() == RuntimeFlavor::CurrentThread;
+        let engine = if one_thread { engine.on_current_runtime() } else { engine };
         let (calls, owner, unregistering) = Default::default();
         Ok(Self { settings: Mutex::new(settings.clone()), stack, engine, calls, owner, unregistering })
     }

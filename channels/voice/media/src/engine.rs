@@ -84,11 +84,15 @@ impl Engine {
         Ok(Self { runtime: Some(runtime), handle, bind, advertised, inner: None, dscp: DSCP_TELEPHONY, free, total, silence })
     }
 
-    /// Runs the rooms on another runtime and by its clock, without threads of their own.
+    /// Runs the rooms on the caller's runtime and by its clock, without threads of their own.
+    ///
+    /// # Panics
+    ///
+    /// Outside a Tokio runtime.
     #[must_use]
-    pub fn on(mut self, handle: Handle) -> Self {
+    pub fn on_current_runtime(mut self) -> Self {
         self.runtime.take().into_iter().for_each(Runtime::shutdown_background);
-        self.handle = handle;
+        self.handle = Handle::current();
         self
     }
 
