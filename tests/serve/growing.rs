@@ -1,0 +1,1 @@
+//! A single node becomes the first node of a cluster.

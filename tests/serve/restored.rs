@@ -1,0 +1,1 @@
+//! What a restored node may do beside the one that it was copied from.

@@ -1,0 +1,1 @@
+//! A node says that it is not ready before it stops serving.

@@ -1,0 +1,1 @@
+//! What cannot be read is never shown as empty.
