@@ -1,5 +1,6 @@
 """Planned changes to a running installation: grow, move, rotate, erase and upgrade."""
 
+import json
 import secrets
 
 from audit import check_sessions, is_green
@@ -37,8 +38,7 @@ def grow_single_node(world: World) -> None:
 def add_shard(world: World) -> None:
     installation = world.installation
     nodes = installation.add_nodes(1, installation.shards()[-1] + 1)
-    for node in installation.serving():
-        installation.reload(node)
+    installation.reload_all()
     installation.start(*nodes)
 
 
@@ -46,8 +46,7 @@ def add_voters(world: World, shard: int) -> None:
     installation = world.installation
     for _ in range(2):
         [new] = installation.add_nodes(1, shard)
-        for node in installation.serving():
-            installation.reload(node)
+        installation.reload_all()
         installation.start(new)
         wait_until_voter(world, new)
 
@@ -78,6 +77,7 @@ def rotate(world: World) -> None:
         rotate_database_password(world)
     if world.installation.is_cluster:
         rotate_cluster_secret(world)
+        rotate_node_key(world, world.pick_node("the node that gets a new key", world.installation.serving()))
 
 
 def rotate_database_password(world: World) -> None:
@@ -99,6 +99,18 @@ def rotate_cluster_secret(world: World) -> None:
         for node in installation.serving():
             apply(world, node)
             check_sessions(world)
+
+
+def rotate_node_key(world: World, node: Node) -> None:
+    installation = world.installation
+    directory = f"node-keys-{secrets.token_hex(2)}"
+    key = json.loads(installation.run("cluster", "keys", node.name, "--dir", directory, "--json"))["key"]
+    node.keys.append(key)
+    installation.reload_all()
+    node.key_directory = directory
+    installation.reload(node)
+    node.keys = [key]
+    installation.reload_all()
 
 
 def erase(world: World) -> None:

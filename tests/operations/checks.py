@@ -18,33 +18,30 @@ class Fault:
 
 def admits_a_gap(answer: Answer) -> bool:
     """Whether an answer says that it is not the whole truth."""
-    is_partial = answer.body.get("current") is False or answer.body.get("indexing") or answer.body.get("unavailable")
-    return answer.says_retry or bool(is_partial)
+    is_behind = answer.body.get("current") is False or answer.body.get("indexing")
+    return answer.says_retry or bool(is_behind) or any(item.get("unavailable") for item in answer.body.get("items", []))
 
 
 def transcript(ledger: Ledger, conversation: str, expected: list[Message], answer: Answer) -> Iterator[Fault]:
     """`expected` was acknowledged before the transcript was asked for."""
-    items = {item["n"]: item for item in answer.body.get("items", [])}
-    numbers = [item["n"] for item in answer.body.get("items", [])]
-    if numbers != list(range(1, len(numbers) + 1)) and not admits_a_gap(answer):
+    if answer.says_retry:
+        return
+    items = answer.body.get("items", [])
+    numbers = [item["n"] for item in items]
+    if numbers != list(range(1, len(items) + 1)):
         yield Fault("gap in a transcript", f"{conversation} has the items {numbers}")
-    texts = [item["text"] for item in items.values() if item.get("text")]
+    texts = [item["text"] for item in items if item.get("text")]
     if len(texts) != len(set(texts)):
         yield Fault("message repeated", f"{conversation} has {texts}")
     for message in expected:
-        item = items.get(message.n)
+        item: Json = next((item for item in items if item["n"] == message.n), {})
         if message.customer in ledger.erased_customers:
             if message.text in texts:
                 yield Fault("erased message readable", f"{message}")
-        elif ledger.may_have_lost(message.written):
-            if item and item.get("item") == "from_customer" and not item.get("text") and not admits_a_gap(answer):
-                yield Fault("message empty", f"{message} reads {item}")
-        elif item is None and not admits_a_gap(answer):
-            yield Fault("message lost", f"{message} is not in {answer}")
-        elif item and not item.get("text") and not admits_a_gap(answer):
+        elif item.get("item") == "from_customer" and not item.get("text") and not item.get("unavailable"):
             yield Fault("message empty", f"{message} reads {item}")
-        elif item and item.get("text") not in (None, message.text):
-            yield Fault("message changed", f"{message} reads {item}")
+        elif item.get("text") != message.text and not item.get("unavailable") and not ledger.may_have_lost(message.written):
+            yield Fault("message lost", f"{message} reads {item or answer}")
 
 
 def identifiers(ledger: Ledger) -> Iterator[Fault]:

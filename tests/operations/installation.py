@@ -35,7 +35,10 @@ class Node:
     name: str
     shard: int | None
     port: int
+    # The first digits of its first key.
+    id: str
     keys: list[str]
+    key_directory: str = "."
     process: subprocess.Popen[bytes] | None = None
     in_balancer: bool = False
 
@@ -66,7 +69,7 @@ class Installation:
         for _ in range(count):
             name = chr(ord("a") + len(self.nodes))
             key = json.loads(self.run("cluster", "keys", name, "--json"))["key"]
-            self.nodes.append(Node(name, shard, next(self.ports), [key]))
+            self.nodes.append(Node(name, shard, next(self.ports), key[:16], [key]))
         return self.nodes[-count:]
 
     def shards(self) -> list[int]:
@@ -107,7 +110,8 @@ class Installation:
         self.write(f"{node.name}.toml", "\n".join(lines))
 
     def cluster_settings(self, own: Node) -> list[str]:
-        lines = ["[cluster]", 'name = "shop"', f'certificate = "{own.name}.crt"', f'private_key = "{own.name}.key"']
+        key_path = f"{own.key_directory}/{own.name}"
+        lines = ["[cluster]", 'name = "shop"', f'certificate = "{key_path}.crt"', f'private_key = "{key_path}.key"']
         lines.append(f'secret_file = "{self.secret_files[0]}"')
         if self.secret_files[1:]:
             lines.append(f"other_secret_files = {json.dumps(self.secret_files[1:])}")
@@ -116,6 +120,8 @@ class Installation:
         for node in self.nodes:
             lines += ["[[cluster.node]]", f'name = "{node.name}"', f'address = "127.0.0.1:{node.port}"']
             lines += [f"keys = {json.dumps(node.keys)}", f"shard = {node.shard}" if node.shard else 'role = "edge"']
+            if not node.keys[0].startswith(node.id):
+                lines.append(f'id = "{node.id}"')
         return lines
 
     def start(self, *nodes: Node) -> None:
@@ -153,6 +159,10 @@ class Installation:
             if node.process:
                 node.process.kill()
                 node.process.wait()
+
+    def reload_all(self) -> None:
+        for node in self.serving():
+            self.reload(node)
 
     def reload(self, node: Node) -> None:
         assert node.process

@@ -29,7 +29,7 @@ def take_backup(world: World) -> Backup:
     for part in shards.values():
         if not began_ms - STALENESS_MAX_MS <= part.as_of_ms <= now_ms():
             world.record([Fault("backup misdated", f"{part.directory} began at {began_ms}, and states {part.as_of_ms}")])
-    return Backup(name, is_whole, installation.is_cluster, shards, placement)
+    return Backup(name, is_whole, installation.is_cluster, installation.secret_files[0], shards, placement)
 
 
 def back_up_whole(world: World, name: str) -> dict[int, ShardBackup]:
@@ -83,6 +83,9 @@ def restore(world: World) -> None:
             tenant.ledger.losses.append(Period(backup.shards[backup.placement[tenant]].as_of_ms, now_ms()))
     old_directories = [installation.move_data_away(node) for node in nodes if node.shard]
 
+    # No node is left that has the data key under the present secret.
+    if is_everything and backup.secret_file not in installation.secret_files:
+        installation.secret_files.append(backup.secret_file)
     restores_database = is_everything and world.choices.whether("restore the database too")
     if installation.database and restores_database:
         installation.database.restore(backup.name)

@@ -27,8 +27,8 @@ def kinds(faults: Iterable[Fault]) -> list[str]:
     return [fault.kind for fault in faults]
 
 
-def read(known: Ledger, *items: Json, status: int = 200, **fields: object) -> list[str]:
-    return kinds(checks.transcript(known, "c1", [MESSAGE], Answer(status, {"items": items, **fields})))
+def read(known: Ledger, *items: Json, status: int = 200) -> list[str]:
+    return kinds(checks.transcript(known, "c1", [MESSAGE], Answer(status, {"items": items})))
 
 
 def test_a_transcript_has_each_acknowledged_message_once_and_in_its_place() -> None:
@@ -37,13 +37,14 @@ def test_a_transcript_has_each_acknowledged_message_once_and_in_its_place() -> N
     assert read(ledger(), SECOND_ITEM) == ["gap in a transcript"]
     assert read(ledger(), FIRST_ITEM, BLANK_ITEM) == ["message empty"]
     assert read(ledger(), FIRST_ITEM, BLANK_ITEM | {"erased": True}) == ["message empty"]
-    assert read(ledger(), FIRST_ITEM, SECOND_ITEM | {"text": "lamp"}) == ["message changed"]
+    assert read(ledger(), FIRST_ITEM, SECOND_ITEM | {"text": "lamp"}) == ["message lost"]
     assert read(ledger(), FIRST_ITEM, SECOND_ITEM, SECOND_ITEM | {"n": 3}) == ["message repeated"]
 
 
 def test_what_cannot_be_read_must_say_so() -> None:
     assert read(ledger(), status=503) == []
-    assert read(ledger(), unavailable=True) == []
+    assert read(ledger(), FIRST_ITEM, {"n": 2, "item": "other", "unavailable": True}) == []
+    assert read(ledger(), FIRST_ITEM | {"unavailable": True}) == ["message lost"]
     assert read(ledger()) == ["message lost"]
     assert read(ledger(), status=404) == ["message lost"]
 

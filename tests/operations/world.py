@@ -48,6 +48,7 @@ class Backup:
     name: str
     is_whole: bool
     is_of_cluster: bool
+    secret_file: str
     shards: dict[int, ShardBackup]
     # The shard that each tenant was in.
     placement: dict[Tenant, int]

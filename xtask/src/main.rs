@@ -9,6 +9,7 @@ mod guides;
 mod inputs;
 mod lint;
 mod long_tier;
+mod operations;
 mod options;
 mod outcome;
 mod packages;

@@ -7,7 +7,7 @@ use anyhow::Result;
 
 use crate::filters::{self, BALANCED, BROWSER, CLUSTER, FUZZ, MODEL_SERVER, NODES, PRODUCT, SPEECH, STALE_LEADER, UPGRADE};
 use crate::process::Run;
-use crate::{checks, guides, lint, packages, pages, peers, python, releases, suites};
+use crate::{checks, guides, lint, operations, packages, pages, peers, python, releases, suites};
 
 /// The first tier in which a part runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -95,7 +95,7 @@ impl Part {
     pub fn needs_build(&self) -> bool {
         matches!(self.lane, Tests | Waiting)
             || matches!(self.work, Work::Nextest(..))
-            || ["repeat", "contract-deep", "guides-slow", "wheel"].contains(&self.name)
+            || ["repeat", "contract-deep", "guides-slow", "operations-deep", "wheel"].contains(&self.name)
     }
 
     /// Whether it starts many nodes at once, whose syncs would wait for each other on a disk.
@@ -160,6 +160,7 @@ pub const PARTS: &[Part] = &[
     part("helm", Commit, Waiting, 1, "the Helm chart is valid, and what it renders runs three nodes on loopback", Check(packages::helm)),
     part("python", Commit, Waiting, 1, "the Python package: frames, Ctrl-C, a local Dask cluster", Work::Tests(python::in_place)),
     part("guides", Commit, Waiting, 5, "the commands and configuration that the guides show", Work::Tests(guides::quick)),
+    part("operations", Commit, Waiting, 2, "a few pairs of operating procedures, such as a move and a restore, on real nodes under load", Work::Tests(operations::gate)),
     part("doctests", Quick, Compiler, 1, "examples in the documentation of the test rig", Work::Tests(suites::other_doctests)),
     part("pages", Quick, Compiler, 2, "the TypeScript application: types, lints, unit tests; the committed bundle is current", Check(pages::run)),
     part("clippy", Quick, Compiler, 3, "Rust lints; the released Rust API still compiles", Check(checks::clippy)),
@@ -169,6 +170,7 @@ pub const PARTS: &[Part] = &[
 
     long("release", 25, "tidegate server", "the release binary plays the day, the week and the bank's real day", Check(checks::release)),
     long("upgrade", 2, "tidegate server feature node cluster replica wire store cell journal core model", "a rolling upgrade from each released commit under load", Nextest(|| UPGRADE.into(), releases::upgrade)),
+    long("operations-deep", 20, "tidegate server node cluster replica wire store history cell", "a sample of the pairs of operating procedures; with --full, all 100", Work::Tests(operations::deep)),
     long("guides-slow", 20, "tidegate", "the guides whose commands take minutes", Work::Tests(guides::slow)).reading(Everything),
     long("embeddings", 5, "answers ai encoder model-client", "FAQ accuracy and the built-in encoder, with two real embedding models", Nextest(|| filters::EMBEDDINGS.into(), suites::embeddings)),
     long("speech", 5, "voice media", "a spoken call with piper and whisper-tiny", Nextest(|| SPEECH.into(), suites::speech)),

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use anyhow::{Context, Result};
 
-use crate::process::{Run, cargo, command, is_set, target};
+use crate::process::{Run, cargo, command, env_or, is_set, target};
 
 /// Clones carry no tags.
 const RELEASES: [&str; 3] = ["bff9ba36", "101e0dad", "d714a788"];
@@ -20,6 +20,14 @@ pub fn upgrade(mut nextest: Command) -> Result<()> {
         println!("upgrading from {commit}");
         nextest.env("TIDEGATE_OLD_RELEASE", binary(commit)?).run()
     })
+}
+
+/// The binary that `TIDEGATE_OLD_RELEASE` names, or else the latest release.
+pub(crate) fn previous() -> Result<PathBuf> {
+    if is_set("TIDEGATE_OLD_RELEASE") {
+        return Ok(env_or("TIDEGATE_OLD_RELEASE", "").into());
+    }
+    binary(RELEASES[RELEASES.len() - 1])
 }
 
 /// A release never changes, so it is built once and only its binary is kept.
