@@ -86,8 +86,10 @@ def history(ledger: Ledger, expected: list[Contact], ends: list[Event], rows: li
             yield Fault("contact not in the history", f"{contact}")
     for event in ends:
         row = stored.get((event.contact, event.conversation), {})
-        if row.get("exit") != event.exit and not may_be_undone(ledger, event):
-            yield Fault("end differs from the history", f"{event}, but the history has {row.get('exit')}")
+        # Release 0.3 has no `exit` here.
+        end = (row.get("ended_ms"), row.get("exit", event.exit))
+        if end != (event.at_ms, event.exit) and not may_be_undone(ledger, event):
+            yield Fault("end differs from the history", f"{event}, but the history has {end}")
 
 
 def report(ledger: Ledger, expected: list[Contact], answer: Answer) -> Iterator[Fault]:

@@ -15,7 +15,7 @@ ENDED = Event("msg_2", "contact.ended", 13_000, "c1", "7", "timed_out")
 FIRST_ITEM = {"n": 1, "item": "began"}
 SECOND_ITEM = {"n": 2, "item": "from_customer", "text": "parcel"}
 BLANK_ITEM = {"n": 2, "item": "from_customer"}
-ROW = {"contact": "7", "conversation": "c1", "exit": "timed_out"}
+ROW = {"contact": "7", "conversation": "c1", "ended_ms": 13_000, "exit": "timed_out"}
 EVERYTHING = Period(0, 20_000)
 
 
@@ -87,7 +87,8 @@ def test_each_contact_reaches_the_receiver() -> None:
 def test_the_history_agrees_with_the_ledger() -> None:
     assert kinds(checks.history(ledger(), [CONTACT], [ENDED], [ROW])) == []
     assert kinds(checks.history(ledger(), [CONTACT], [], [])) == ["contact not in the history"]
-    assert kinds(checks.history(ledger(), [CONTACT], [ENDED], [ROW | {"exit": "served"}])) == ["end differs from the history"]
+    for row in ROW | {"exit": "served"}, ROW | {"ended_ms": 25_000}:
+        assert kinds(checks.history(ledger(), [CONTACT], [ENDED], [row])) == ["end differs from the history"]
     assert kinds(checks.search(ledger(), MESSAGE, Answer(200, {"contacts": [ROW]}))) == []
     assert kinds(checks.search(ledger(), MESSAGE, Answer(200, {"contacts": []}))) == ["search misses a message"]
 
