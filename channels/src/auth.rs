@@ -16,6 +16,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sha2::Sha256;
 use signature::{Signer, Verifier};
+use std::borrow::Cow;
 use std::fmt;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -105,6 +106,12 @@ struct Ready {
     checks: DecodingKey,
 }
 
+impl Ready {
+    fn new(kid: String, secret: &[u8]) -> Self {
+        Self { kid, signs: EncodingKey::from_secret(secret), checks: DecodingKey::from_secret(secret) }
+    }
+}
+
 /// One or two keys: the first signs, all are accepted.
 #[derive(Clone)]
 pub struct KeyRing {
@@ -136,7 +143,7 @@ impl KeyRing {
             if secret.len() < SECRET_BYTES_MIN {
                 return Err(KeyError::Short { kid, bytes: secret.len() });
             }
-            ready.push(Ready { kid, signs: EncodingKey::from_secret(&secret), checks: DecodingKey::from_secret(&secret) });
+            ready.push(Ready::new(kid, &secret));
         }
         Ok(Self { keys: ready })
     }
@@ -146,7 +153,7 @@ impl KeyRing {
     }
 
     fn sign_with<T: Serialize>(&self, mut header: Header, claims: &T) -> Result<String, AuthError> {
-        let key = &self.keys[0];
+        let key = self.keys.first().ok_or(AuthError::Malformed)?;
         header.kid = Some(key.kid.clone());
         jsonwebtoken::encode(&header, claims, &key.signs).map_err(|_| AuthError::Malformed)
     }
@@ -167,7 +174,11 @@ impl KeyRing {
             return Err(AuthError::Malformed);
         }
         let kid = header.kid.as_deref().ok_or(AuthError::Malformed)?;
-        let key = self.keys.iter().find(|key| key.kid == kid).ok_or(AuthError::Signature)?;
+        let mut checked = self.keys.iter().filter(|key| key.kid == kid).map(|key| Self::check_with(key, token, audience));
+        checked.find(|claims| !matches!(claims, Err(AuthError::Signature))).unwrap_or(Err(AuthError::Signature))
+    }
+
+    fn check_with<T: DeserializeOwned>(key: &Ready, token: &str, audience: &str) -> Result<T, AuthError> {
         let mut validation = Validation::new(Algorithm::HS256);
         // Time is ours to check: against the clock that was passed in.
         validation.validate_exp = false;
@@ -234,10 +245,15 @@ pub fn system_clock() -> Clock {
     Arc::new(|| SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |span| span.as_secs()))
 }
 
+/// The secrets that are accepted now. The first one signs.
+pub(crate) type Secrets = Arc<dyn Fn() -> Vec<Vec<u8>> + Send + Sync>;
+
 /// Mints and checks the tokens of customers and agents.
 #[derive(Clone)]
 pub struct TokenAuthority {
     keys: KeyRing,
+    /// If present, they take the place of the ring's secrets.
+    pub(crate) secrets: Option<Secrets>,
     clock: Clock,
     /// The epoch of a tenant's desk tokens; none where only another node can judge it.
     epoch: Arc<dyn Fn(TenantId) -> Option<u64> + Send + Sync>,
@@ -252,7 +268,14 @@ impl fmt::Debug for TokenAuthority {
 impl TokenAuthority {
     /// An authority over a ring.
     pub fn new(keys: KeyRing, clock: Clock) -> Self {
-        Self { keys, clock, epoch: Arc::new(|_| Some(0)) }
+        Self { keys, secrets: None, clock, epoch: Arc::new(|_| Some(0)) }
+    }
+
+    fn keys(&self) -> Cow<'_, KeyRing> {
+        let Some(secrets) = &self.secrets else { return Cow::Borrowed(&self.keys) };
+        // All share one key id, because nodes of earlier releases know no other.
+        let ready = |secret: &Vec<u8>| Ready::new(self.keys.keys[0].kid.clone(), secret);
+        Cow::Owned(KeyRing { keys: secrets().iter().map(ready).collect() })
     }
 
     /// Desk tokens hold only for as long as `epoch` gives the number that it gave when they were issued.
@@ -278,7 +301,7 @@ impl TokenAuthority {
     /// # Errors
     /// [`AuthError::Malformed`] when it cannot be signed.
     pub fn mint_customer(&self, grant: &CustomerGrant, life_s: u64) -> Result<String, AuthError> {
-        self.keys.sign(&WebClaims {
+        self.keys().sign(&WebClaims {
             aud: WEB.to_owned(),
             exp: (self.clock)().saturating_add(life_s),
             tenant: grant.tenant.0,
@@ -313,7 +336,7 @@ impl TokenAuthority {
 
 impl Authenticator for TokenAuthority {
     fn customer(&self, token: &str) -> Result<CustomerGrant, AuthError> {
-        let claims: WebClaims = self.keys.check(token, WEB)?;
+        let claims: WebClaims = self.keys().check(token, WEB)?;
         self.in_time(claims.exp)?;
         let conversation = ConversationId(hex(&claims.conversation, 32)?);
         let customer = match &claims.customer {
@@ -328,7 +351,7 @@ impl Authenticator for TokenAuthority {
     }
 
     fn agent_with_generation(&self, token: &str) -> Result<(AgentGrant, Option<u32>), AuthError> {
-        let claims: DeskClaims = self.keys.check(token, DESK)?;
+        let claims: DeskClaims = self.keys().check(token, DESK)?;
         self.in_time(claims.exp)?;
         let epoch = jsonwebtoken::decode_header(token).ok().and_then(|header| header.extras.get::<u64>(EPOCH).ok()?);
         if (self.epoch)(TenantId(claims.tenant)).is_some_and(|current| current != epoch.unwrap_or(0)) {
@@ -356,13 +379,13 @@ impl DeskTokens for TokenAuthority {
     }
 
     fn desk_token_of(&self, grant: &AgentGrant, generation: u32, life_s: u64) -> Result<String, AuthError> {
-        self.keys.sign_with(self.desk_header(grant.tenant), &self.desk_claims(grant, generation, life_s))
+        self.keys().sign_with(self.desk_header(grant.tenant), &self.desk_claims(grant, generation, life_s))
     }
 
     fn desk_session(&self, grant: &AgentGrant, generation: u32, life_s: u64, renewable_s: u64) -> Result<String, AuthError> {
         let mut header = self.desk_header(grant.tenant);
         header.extras.insert(RENEWABLE_UNTIL, (self.clock)().saturating_add(renewable_s));
-        self.keys.sign_with(header, &self.desk_claims(grant, generation, life_s))
+        self.keys().sign_with(header, &self.desk_claims(grant, generation, life_s))
     }
 
     fn renew_desk_session(&self, token: &str, life_s: u64) -> Option<(String, u64)> {
@@ -370,7 +393,7 @@ impl DeskTokens for TokenAuthority {
         let header = jsonwebtoken::decode_header(token).ok()?;
         let until: u64 = header.extras.get(RENEWABLE_UNTIL).ok()??;
         let life_s = life_s.min(until.checked_sub((self.clock)())?);
-        Some((self.keys.sign_with(header, &self.desk_claims(&grant, generation?, life_s)).ok()?, life_s))
+        Some((self.keys().sign_with(header, &self.desk_claims(&grant, generation?, life_s)).ok()?, life_s))
     }
 }
 

@@ -3,6 +3,7 @@
 use crate::channel::Host;
 use axum::http::{HeaderMap, header};
 use tidegate_http::Problem;
+use tidegate_model::internal::unavailable::whole;
 use tidegate_model::port::{AgentGrant, Authenticator, CustomerGrant, PortError, TranscriptItem};
 use tidegate_model::{ConversationId, TenantId};
 
@@ -34,16 +35,20 @@ impl Host {
     pub async fn serves(&self, agent: &AgentGrant, conversation: ConversationId) -> Result<bool, PortError> {
         let claims = self.seats.snapshot(agent.tenant, agent.seat).await?.claims;
         let mut served: Vec<_> = claims.iter().map(|claim| claim.conversation).collect();
+        let mut unread = Ok(false);
         for claim in claims {
             if !served.contains(&conversation) {
-                let linked = self.seats.history(agent.tenant, agent.seat, claim.conversation).await.unwrap_or_default();
-                served.extend(linked.iter().map(|other| other.conversation));
+                match self.seats.history(agent.tenant, agent.seat, claim.conversation).await {
+                    Ok(linked) => served.extend(linked.iter().map(|other| other.conversation)),
+                    Err(PortError::Unknown) => {}
+                    Err(error) => unread = Err(error),
+                }
             }
         }
-        Ok(served.contains(&conversation))
+        if served.contains(&conversation) { Ok(true) } else { unread }
     }
 
-    /// Every item after number `after`; none of an unknown conversation.
+    /// Every item after number `after`; none of an unknown conversation. It fails while any of them is unavailable.
     pub async fn transcript(
         &self,
         tenant: TenantId,
@@ -56,7 +61,7 @@ impl Host {
             let after = items.last().map_or(after, |item| item.n);
             let page = match self.ports.ingress.transcript(tenant, conversation, after, PAGE).await {
                 Err(PortError::Unknown) => Vec::new(),
-                page => page?,
+                page => whole(page?)?,
             };
             let is_last = page.len() < PAGE;
             items.extend(page);

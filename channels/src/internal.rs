@@ -38,6 +38,11 @@ pub use crate::wechat::standin::controls::{MenuTaps, WorldControls};
 pub use percent_encoding::percent_decode_str;
 pub use tokio_tungstenite::tungstenite::handshake::derive_accept_key;
 
+/// Has an authority sign with the first of these secrets and accept all of them, whatever they are at the time.
+pub fn follow_secrets(authority: &mut crate::TokenAuthority, secrets: crate::auth::Secrets) {
+    authority.secrets = Some(secrets);
+}
+
 /// The labels of a `Choices` annotation; none if it is erased.
 pub fn choice_labels(item: &TranscriptItem) -> Vec<String> {
     crate::item::member(item, "options").unwrap_or_default()

@@ -13,6 +13,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use tidegate_model::annotation::{self, Annotation, Profile};
 use tidegate_model::call::CallEvent;
+use tidegate_model::internal::unavailable::{is_placeholder, placeholder};
 use tidegate_model::internal::{Fact, VoiceTranscript};
 use tidegate_model::name::ReasonName;
 use tidegate_model::output::Item;
@@ -93,6 +94,8 @@ struct Frame<'a> {
     file: Option<FileFrame<'a>>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     erased: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    unavailable: bool,
 }
 
 /// What happened in an AI agent's step.
@@ -106,6 +109,18 @@ struct Summary {
 pub(crate) fn member<T: serde::de::DeserializeOwned>(item: &TranscriptItem, name: &str) -> Option<T> {
     let body: serde_json::Value = serde_json::from_slice(&item.body).ok()?;
     T::deserialize(body.get(name)?).ok()
+}
+
+/// Takes the item after number `sent` from a page. Where the page skips that number, it is a placeholder.
+pub(crate) fn next_after(sent: u32, page: &mut std::vec::IntoIter<TranscriptItem>) -> Option<TranscriptItem> {
+    loop {
+        let next = page.as_slice().first()?;
+        match next.n.saturating_sub(sent) {
+            0 => drop(page.next()),
+            1 => return page.next(),
+            _ => return Some(placeholder(sent + 1, next.at)),
+        }
+    }
 }
 
 /// A conversation id as clients see it: 32 hexadecimal digits.
@@ -149,6 +164,7 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         text: None,
         file: None,
         erased: item.is_erased(),
+        unavailable: is_placeholder(item),
     };
     let text = || Some(String::from_utf8_lossy(&item.body)).filter(|_| !item.is_erased());
     if let Item::FromSeat { seat } | Item::Assigned { seat } | Item::Whispered { seat } = item.item {

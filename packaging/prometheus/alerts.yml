@@ -201,3 +201,37 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} API tokens expire within two weeks"
           action: "GET /v1/tokens shows which. Rotate each with life_s, or revoke it."
+      - alert: TidegateBucketFails
+        expr: increase(tidegate_storage_errors_total[10m]) > 0
+        for: 15m
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }} cannot move files to the object storage, or delete them there"
+          action: "New files stay on the node's disk, and erased ones in the bucket. Run tidegate doctor (docs/operating/storage.md)."
+      - alert: TidegateEdgeLacksShard
+        expr: tidegate_edge_shard_up == 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "the edge {{ $labels.instance }} reaches no ready node of shard {{ $labels.shard }}"
+          action: "That shard's customers are not served here. If all edges say so, repair the shard; otherwise this edge's network."
+      - alert: TidegateWebhookBehind
+        expr: tidegate_webhook_lag_seconds > 900 unless tidegate_webhook_paused == 1
+        for: 5m
+        labels: { severity: warn }
+        annotations:
+          summary: "tenant {{ $labels.tenant }}: webhook {{ $labels.webhook }} has an event that has waited for {{ $value }} s"
+          action: "Its receiver fails or is too slow. The webhook's status in the API has the last error."
+      - alert: TidegateWebhookLosesEvents
+        expr: increase(tidegate_webhook_dead_total[15m]) > 0 or increase(tidegate_webhook_gaps_total[15m]) > 0
+        labels: { severity: warn }
+        annotations:
+          summary: "tenant {{ $labels.tenant }}: webhook {{ $labels.webhook }} has not delivered some events"
+          action: "Repair the receiver and retry the dead letters. After a gap, read the missing contacts from the API."
+      - alert: TidegateCertificateStale
+        expr: tidegate_http_certificate_stale == 1
+        for: 5m
+        labels: { severity: warn }
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its TLS files and serves an earlier certificate"
+          action: "Correct the files before that certificate expires; a restart would fail. The log names the cause."

@@ -82,6 +82,27 @@ pub mod auth {
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
+    /// From a standalone node's data to a cluster's.
+    pub mod growth {
+        pub use tidegate_cluster::internal::{GrowthError, replicate_hooks, replicate_log, replicate_notes};
+        pub use tidegate_store::internal::share_keys;
+    }
+
+    /// The first start after a restore.
+    pub mod restore {
+        pub use tidegate_cell::internal::{Restore, logged_conversations, snapshot_time};
+        pub use tidegate_cluster::internal::is_member;
+        pub use tidegate_node::internal::EventJump;
+    }
+
+    /// Backups.
+    pub mod backups {
+        pub use tidegate_api::internal::backups::*;
+        pub use tidegate_cluster::internal::catch_up_on_stores;
+        pub use tidegate_store::internal::{KeyFiles, keys_after};
+        pub use tidegate_store::object_files::ObjectFiles;
+    }
+
     /// Moves between shards.
     pub mod moves {
         pub use tidegate_api::internal::moves::*;
@@ -109,7 +130,7 @@ pub mod internal {
     pub use tidegate_cluster::internal::config_for_cell;
     pub use tidegate_cluster::internal::{Written, read_document_as_leader, relay_writes, write_document_as_leader};
     pub use tidegate_node::internal::{NodeBuilder, ReadRights, Reader, can_reserve_conversations, grow_tenant, watch_desk};
-    pub use tidegate_node::internal::{commit, set_commit};
+    pub use tidegate_node::internal::{commit, is_any_blocked, set_commit};
     pub use tidegate_node::internal::{create_tenant_in, has_contact, recall_statistics, report_sent_to, set_admission_share};
     pub use tidegate_store::internal::{Bucket, Tenancy, attach_bucket, blobs_to_offload, bucket_backlog};
     pub use tidegate_store::internal::{Opened, open_record, record_key, seal_in_conversation, seal_record};

@@ -3,8 +3,15 @@
 //! Everything between nodes is encrypted, and both sides are proven by their keys. What is said over the transport is the router's
 //! matter.
 
-use crate::config::{Membership, Node};
+pub(crate) mod data_key;
+mod secrets;
+
+pub(crate) use secrets::{Secrets, Signing};
+
+use crate::config::{Change, Membership, Node};
+use crate::data_dir::secret::fingerprint;
 use anyhow::{Context, anyhow, ensure};
+use axum::routing::MethodRouter;
 use parking_lot::RwLock;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,6 +34,7 @@ use tokio::task::JoinSet;
 /// The transport as the router knows it. It runs, with Raft, on a runtime of its own, so that clients cannot delay a heartbeat.
 pub struct Carrier {
     wire: NodeWire,
+    pub(crate) secrets: Arc<Secrets>,
     consensus: Handle,
     clients: Handle,
     gateways: RwLock<BTreeSet<NodeId>>,
@@ -43,6 +51,9 @@ pub struct Carrier {
 pub(crate) struct Description {
     pub(crate) cells: u32,
     pub(crate) secret_fingerprint: String,
+    /// Those of the other secrets that it accepts.
+    #[serde(default)]
+    other_fingerprints: Vec<String>,
     /// Each node's shard, which an edge lacks, and whether it is a gateway.
     pub(crate) roles: BTreeMap<u64, (Option<u32>, bool)>,
 }
@@ -50,7 +61,13 @@ pub(crate) struct Description {
 impl Description {
     pub(crate) fn of(own: &Membership) -> Self {
         let roles = own.layout.nodes.iter().map(|node| (node.id.0, (node.shard.map(|shard| shard.0), node.is_gateway))).collect();
-        Self { cells: own.cells, secret_fingerprint: crate::data_dir::secret::fingerprint(&own.secret), roles }
+        let other_fingerprints = own.other_secrets.iter().map(|secret| fingerprint(secret)).collect();
+        Self { cells: own.cells, secret_fingerprint: fingerprint(&own.secret), other_fingerprints, roles }
+    }
+
+    /// Whether it accepts what the other node signs.
+    pub(crate) fn accepts(&self, other: &Self) -> bool {
+        self.secret_fingerprint == other.secret_fingerprint || self.other_fingerprints.contains(&other.secret_fingerprint)
     }
 }
 
@@ -84,6 +101,8 @@ impl Service for Guarded {
     }
 }
 
+/// How long a restored or converted node looks for others that run without it.
+const MEMBERS_WITHIN: Duration = Duration::from_secs(2);
 /// The pause between two look-ups of a node that is not connected.
 const RESOLVE_EVERY: Duration = Duration::from_secs(2);
 
@@ -103,6 +122,24 @@ impl Drop for Consensus {
 }
 
 impl Link {
+    /// A handler of `/readyz` that also fails, and says why, while this node's secrets do not fit the cluster's.
+    pub(crate) fn check_ready<S: Clone + 'static>(&self, handler: MethodRouter<S>) -> MethodRouter<S> {
+        handler.layer(axum::middleware::from_fn_with_state(Arc::downgrade(&self.carrier.secrets), Secrets::check_ready))
+    }
+
+    /// Takes the secrets and the key of a configuration that was read again; says which of them changed.
+    pub(crate) async fn reload(&self, membership: &Membership, change: &Change) -> anyhow::Result<Vec<String>> {
+        let mut done = Vec::new();
+        if change.node_key {
+            self.carrier.wire.show(wire_config(membership)?.identity);
+            done.push("this node's key".to_owned());
+        }
+        self.carrier.secrets.reload(membership).await?;
+        self.carrier.describe(membership);
+        done.extend(change.secrets.then(|| "the cluster's secrets".to_owned()));
+        Ok(done)
+    }
+
     /// Tells the other nodes that this one leaves.
     pub async fn leave(self) {
         self.carrier.wire.leave().await;
@@ -111,6 +148,9 @@ impl Link {
 
 impl Wire for Carrier {
     fn request(&self, peer: NodeId, request: Request, deadline: Millis) -> BoxFuture<Result<Vec<u8>, WireError>> {
+        if self.secrets.is_isolated() {
+            return Box::pin(std::future::ready(Err(WireError::Unreachable)));
+        }
         self.wire.request(peer, request, deadline)
     }
 }
@@ -121,6 +161,7 @@ impl Transport for Carrier {
         let is_brief = is_raft || matches!(id, ServiceId::Control | ServiceId::Cell | ServiceId::Blob | ServiceId::Shards);
         let service: Arc<dyn Service> = if is_brief { service } else { Arc::new(OnRuntime(self.clients.clone(), service)) };
         self.services.write().insert(id as u8, Arc::downgrade(&service));
+        let service = self.secrets.unless_isolated(service);
         self.wire.serve(id, Arc::new(Guarded(Arc::clone(&self.outsiders), service)));
     }
 
@@ -149,16 +190,15 @@ impl Service for OnRuntime {
     }
 }
 
-/// Starts the node's transport and its cells on it; `dir` is its data directory.
-pub async fn join(membership: &Membership, cells: Vec<(NodeBuilder, RealDisk)>, dir: &Path) -> anyhow::Result<(Cells, Link)> {
+/// Starts the node's cells on its transport; `dir` is its data directory.
+pub async fn join(membership: &Membership, link: &Link, cells: Vec<(NodeBuilder, RealDisk)>, dir: &Path) -> anyhow::Result<Cells> {
     let (first, _) = cells.first().context("a node without a cell")?;
-    let link = connect(membership).await?;
     let nodes = membership.nodes.iter().map(|member| member.id).collect();
     let mut cluster = tidegate_router::internal::config_for_cell(nodes, membership.me, entropy()?, first.cell());
     cluster.placement = Some(dir.join("placement"));
     cluster.decides = membership.decides;
     let joined = tidegate_listener::internal::join_cells(cells, cluster, link.carrier.clone()).await;
-    Ok((joined.context("the node did not join its cluster")?, link))
+    joined.context("the node did not join its cluster")
 }
 
 /// Where the log lies. A node alone and one of several write it differently, so each has a place of its own, and a node that finds the
@@ -175,13 +215,33 @@ pub fn log_directory(dir: &Path, is_member: bool) -> anyhow::Result<PathBuf> {
 pub(crate) fn find_log(dir: &Path, is_member: bool) -> anyhow::Result<PathBuf> {
     let shared = dir.join("cluster");
     if !is_member {
-        ensure!(!shared.exists(), "{} holds the log of a cluster node: add the node's [cluster] settings", dir.display());
+        let is_shared = shared.exists() || dir.join(crate::data_dir::growth::CONVERTED).exists();
+        ensure!(!is_shared, "{} holds the log of a cluster node: add the node's [cluster] settings", dir.display());
         return Ok(dir.to_owned());
     }
     let names = std::fs::read_dir(dir).with_context(|| format!("{} cannot be read", dir.display()))?;
     let is_alone = names.flatten().any(|entry| entry.file_name().to_string_lossy().starts_with("wal-"));
     ensure!(!is_alone, "{} holds the log of a standalone node: start a cluster with new directories", dir.display());
     Ok(shared)
+}
+
+/// The name of another node of this shard that runs as a member of a group. It waits a moment for nodes that do not answer.
+pub(crate) async fn running_member(membership: &Membership, link: &Link) -> Option<String> {
+    let others: Vec<_> = membership.nodes.iter().filter(|node| node.id != membership.me).collect();
+    let until = tokio::time::Instant::now() + MEMBERS_WITHIN;
+    loop {
+        let is_up = |id| link.carrier.wire.peers().iter().any(|peer| peer.node == id && peer.standing.is_up());
+        let is_last = others.iter().all(|node| is_up(node.id)) || tokio::time::Instant::now() > until;
+        for node in others.iter().filter(|node| is_up(node.id)) {
+            if tidegate_router::internal::restore::is_member(&*link.carrier, node.id).await {
+                return Some(node.name.clone());
+            }
+        }
+        if is_last {
+            return None;
+        }
+        tokio::time::sleep(MEMBERS_WITHIN / 20).await;
+    }
 }
 
 fn allowed(membership: &Membership) -> AllowList {
@@ -210,12 +270,17 @@ impl Carrier {
     /// A request to any node, this one included.
     pub(crate) async fn ask(&self, node: NodeId, request: Request, deadline: Millis) -> Result<Vec<u8>, WireError> {
         if node != self.wire.node() {
-            return self.wire.request(node, request, deadline).await;
+            return self.request(node, request, deadline).await;
         }
         let service = self.services.read().get(&(request.service as u8)).and_then(Weak::upgrade);
         let answer = service.ok_or(WireError::Refused(Refused::Unknown))?.serve(node, request);
         let answer = tokio::time::timeout(Duration::from_millis(deadline.0), answer).await;
         answer.map_err(|_| WireError::TimedOut)?.map_err(WireError::Refused)
+    }
+
+    fn describe(&self, membership: &Membership) {
+        let description = serde_json::to_vec(&Description::of(membership)).unwrap_or_default();
+        tidegate_wire::internal::describe_to_probes(&self.wire, description);
     }
 
     /// Trusts and calls the listed nodes, and no others. Edges do not call each other.
@@ -229,7 +294,7 @@ impl Carrier {
         let outsider = |node: &Node| (node.id, if node.shard.is_some() { Outsider::OtherShard } else { Outsider::Edge });
         outsiders.extend(all.iter().filter(|node| node.shard.is_none() || node.shard != membership.shard).map(outsider));
         drop(outsiders);
-        tidegate_wire::internal::describe_to_probes(wire, serde_json::to_vec(&Description::of(membership)).unwrap_or_default());
+        self.describe(membership);
         wire.allow(allowed(membership));
         wire.peers().into_iter().map(|peer| peer.node).filter(|node| !is_listed(node)).for_each(|node| wire.forget(node));
         addresses.retain(|node, _| is_listed(node));
@@ -276,17 +341,43 @@ pub(crate) fn wire_config(membership: &Membership) -> anyhow::Result<Config> {
     Ok(Config::new(membership.cluster, membership.me, incarnation, identity, allowed(membership)))
 }
 
-/// Starts the node's transport.
+/// Starts an edge's transport.
 pub(crate) async fn connect(membership: &Membership) -> anyhow::Result<Link> {
-    let config = wire_config(membership)?;
+    let link = start_transport(membership, None).await?;
+    link.carrier.consensus.spawn(Secrets::keep_comparing(Arc::downgrade(&link.carrier.secrets)));
+    Ok(link)
+}
+
+/// Starts a data node's transport, and returns the key of its stored data with it. Call it before anything is created in `dir`.
+pub(crate) async fn connect_data_node(membership: &Membership, dir: &Path) -> anyhow::Result<(Link, Vec<u8>)> {
+    // A second process must not pass for the node that runs on this directory.
+    let log = Some(dir.join("cluster")).filter(|log| log.is_dir()).unwrap_or_else(|| dir.to_owned());
+    let _lock = RealDisk::open(&log).with_context(|| format!("{} cannot be used for the log", log.display()))?;
+    let found = data_key::find(dir, &membership.secrets())?;
+    let link = start_transport(membership, Some((dir, &found))).await?;
+    let key = link.carrier.secrets.obtain_data_key(dir, found).await?;
+    link.carrier.consensus.spawn(Secrets::keep_comparing(Arc::downgrade(&link.carrier.secrets)));
+    Ok((link, key))
+}
+
+async fn start_transport(membership: &Membership, data: Option<(&Path, &data_key::Found)>) -> anyhow::Result<Link> {
+    let config = Config { allow: AllowList::new(), ..wire_config(membership)? };
     let listen = resolve(&membership.listen).await?;
     let threads = std::thread::available_parallelism().map_or(1, |cores| (cores.get() / 4).clamp(1, 4));
     let runtime = Builder::new_multi_thread().worker_threads(threads).thread_name("consensus").enable_all().build();
     let runtime = runtime.context("the runtime did not start")?;
     let (consensus, runtime) = (runtime.handle().clone(), Consensus(Some(runtime)));
-    let wire = consensus.spawn(async move { NodeWire::start(config, listen) }).await?.context("the cluster port")?;
+    // A node without a notice passes for one of an earlier release, so nobody is let in before it is published.
+    let (wire, secrets) = {
+        let _entered = consensus.enter();
+        let wire = NodeWire::start(config, listen).context("the cluster port")?;
+        let secrets = Secrets::new(wire.clone(), membership, data);
+        wire.allow(allowed(membership));
+        (wire, secrets)
+    };
     let carrier = Arc::new(Carrier {
         wire,
+        secrets,
         consensus,
         clients: Handle::current(),
         gateways: RwLock::default(),

@@ -90,8 +90,10 @@ pub use tidegate_channels::provider::Account;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::backup::installation::{Installation, ShardPart, give_to_node, receive_part};
     pub use crate::backup::removals::{LaterRemovals, removals_in};
     pub use crate::backup::restore::restore_with_removals;
+    pub use crate::backup::tenant::{SendRestore, restore_tenant};
     pub use crate::bucket::BackupBucket;
     pub use crate::config::ai::embedder;
     pub use crate::config::encoding::read_utf8;
@@ -122,6 +124,7 @@ pub mod internal {
         Verdicts::new(dir, keys.collect::<anyhow::Result<_>>()?).read_all()
     }
 
+    pub use crate::server::rehearsal::{Rehearsed, rehearse};
     pub use crate::server::stopped::StoppedNode;
 
     /// The shard of a cluster's data node.

@@ -2,17 +2,25 @@
 //!
 //! What is copied in which order stands in [`tidegate_server::backup`]. Here: arguments, room, progress, and what is told.
 
+mod installation;
+mod rehearsal;
+
 use super::{heard, print_json};
 use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::anyhow;
-use clap::Args;
+use clap::{ArgGroup, Args};
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
+use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use tidegate_server::backup::{Holds, Manifest, Part, Place, check_keys, check_replaceable, copy, free, is_empty, needed};
-use tidegate_server::internal::{BackupBucket, LaterRemovals, removals_in, restore_with_removals};
+use tidegate_server::backup::{
+    Holds, Manifest, Part, Place, check_keys, check_replaceable, copy, free, is_empty, keep_departed_keys, needed,
+};
+use tidegate_server::internal::{
+    BackupBucket, Installation, LaterRemovals, ShardPart, give_to_node, removals_in, restore_with_removals,
+};
 use tidegate_server::system::wall_ms;
 use tidegate_sim::calibrate::DayNumber;
 
@@ -21,12 +29,20 @@ const NICE: i32 = 19;
 
 /// `tidegate backup`.
 #[derive(Debug, Args)]
+#[command(group(ArgGroup::new("what").args(["data_dir", "keys"]).multiple(true)))]
 pub struct Backup {
-    /// Data directory of a running or stopped node. The backup includes everything acknowledged before it starts.
-    pub data_dir: PathBuf,
+    /// Data directory of a running or stopped node. With --at, the destination instead.
+    #[arg(required_unless_present = "at")]
+    pub data_dir: Option<PathBuf>,
     /// Destination: a new or empty directory, or s3://BUCKET/PREFIX.
-    #[arg(required_unless_present = "keys")]
+    #[arg(required_unless_present_any = ["keys", "at"])]
     pub to: Option<PathBuf>,
+    /// Back up the whole installation through the running node at this address, as http(s)://HOST:PORT.
+    #[arg(long, value_name = "URL", conflicts_with = "to", requires = "what")]
+    pub at: Option<String>,
+    /// A file whose first line is an administration token.
+    #[arg(long, value_name = "FILE", default_value = "admin.token")]
+    pub token_file: PathBuf,
     /// Store the message encryption keys separately in this directory, replacing the previous copy, so that an erasure applies to
     /// every backup. Without TO, back up only the keys.
     #[arg(long, value_name = "KEYS_DIR")]
@@ -42,7 +58,29 @@ pub struct Restore {
     /// Backup directory, or s3://BUCKET/PREFIX.
     pub backup: PathBuf,
     /// Data directory to restore into; it must be new or empty.
-    pub data_dir: PathBuf,
+    #[arg(required_unless_present = "tenant")]
+    pub data_dir: Option<PathBuf>,
+    /// Restore only this tenant, which its shard has lost, into a running installation.
+    #[arg(long, value_name = "ID", requires = "at", conflicts_with_all = ["data_dir", "node", "rehearse"])]
+    pub tenant: Option<u32>,
+    /// Address of a running node, as http(s)://HOST:PORT.
+    #[arg(long, value_name = "URL", requires = "tenant", conflicts_with = "data_dir")]
+    pub at: Option<String>,
+    /// A file whose first line is an administration token.
+    #[arg(long, value_name = "FILE", default_value = "admin.token")]
+    pub token_file: PathBuf,
+    /// Only test the backup: start the copy cut off from everything, report what it has, and remove it again.
+    #[arg(long)]
+    pub rehearse: bool,
+    /// With --rehearse, a node's configuration. A cluster's backup needs it for the secret.
+    #[arg(short, long, value_name = "FILE", requires = "rehearse")]
+    pub config: Option<PathBuf>,
+    /// The shard to restore, if the backup is of an installation with several.
+    #[arg(long, value_name = "N")]
+    pub shard: Option<u32>,
+    /// The node that will use the directory, if it is not the one from which `backup --at` took the shard.
+    #[arg(long, value_name = "NAME")]
+    pub node: Option<String>,
     /// Directory of the encryption keys, if they were backed up separately.
     #[arg(long, value_name = "KEYS_DIR")]
     pub keys: Option<PathBuf>,
@@ -60,15 +98,16 @@ pub struct Restore {
 pub fn back_up(args: &Backup, lang: Lang) -> Result<(), Failure> {
     // On Linux; elsewhere it is a matter of whoever calls.
     let _as_it_was = rustix::process::setpriority_process(None, NICE);
-    let data = data_directory(&args.data_dir)?;
+    refuse_keys_in_bucket(args.keys.as_deref(), lang)?;
+    if let Some(at) = &args.at {
+        return installation::back_up(args, at, lang);
+    }
+    let data = data_directory(args.data_dir.as_deref().unwrap_or(Path::new(".")))?;
     let holds = if args.keys.is_some() { Holds::AllButKeys } else { Holds::Everything };
     let whole = args.to.as_deref().map(|to| (to, holds, false));
-    refuse_keys_in_bucket(args.keys.as_deref(), lang)?;
-    let bucket = args.to.as_deref().map(open_bucket).transpose()?.flatten();
-    if bucket.as_ref().map(BackupBucket::exists).transpose()? == Some(true) {
-        let problem = lang.say("that prefix already holds a backup: choose a new one", "该前缀下已有备份：请换一个前缀");
-        return Err(Failure::Input(anyhow!(problem)));
-    }
+    let bucket = new_in_bucket(args.to.as_deref(), lang)?;
+    let is_member = data.join("cluster").is_dir();
+    let mut departed = BTreeSet::new();
     let mut made = Vec::new();
     // The keys last: they must open what the log holds.
     for (to, holds, may_hold) in whole.into_iter().chain(args.keys.as_deref().map(|to| (to, Holds::Keys, true))) {
@@ -87,7 +126,11 @@ pub fn back_up(args: &Backup, lang: Lang) -> Result<(), Failure> {
         }
         let (bar, uploading) = (bar(bytes, lang.say("copying", "复制")), || bar(0, lang.say("uploading", "上传")));
         let copied = place.fill(|unfinished| {
-            let manifest = copy(data, unfinished, holds, wall_ms(), &bar)?;
+            let mut manifest = copy(data, unfinished, holds, wall_ms(), &bar)?;
+            if is_member && let Some(former) = &former {
+                check_keys(unfinished, None, data)?;
+                departed = keep_departed_keys(unfinished, &mut manifest, std::slice::from_ref(former), data)?;
+            }
             if holds != Holds::AllButKeys {
                 check_keys(unfinished, former.as_deref(), data)?;
             }
@@ -97,35 +140,69 @@ pub fn back_up(args: &Backup, lang: Lang) -> Result<(), Failure> {
         let manifest = copied?;
         if let Some(bucket) = bucket {
             let bar = uploading();
-            let uploaded = bucket.upload(&manifest, &bar);
+            let uploaded = bucket.upload("", &manifest, &bar);
             bar.finish_and_clear();
             uploaded?;
         }
         made.push((to, manifest));
     }
+    if is_member {
+        warn_of_cluster_node(made.iter().find(|(_, manifest)| manifest.holds != Holds::Keys).map(|(_, manifest)| manifest), lang);
+    }
+    let departed: Vec<u32> = departed.into_iter().map(|tenant| tenant.0).collect();
+    for tenant in &departed {
+        match lang {
+            Lang::En => eprintln!(
+                "warning: tenant {tenant} has left this shard. Its keys are kept for older backups, but erasures in its new shard \
+                 reach them only through `backup --at` or `restore --removals-from`."
+            ),
+            Lang::Zh => eprintln!(
+                "警告：租户 {tenant} 已迁出本分片。其密钥为较早的备份而保留，但新分片中的抹除只有通过 `backup --at` 或 \
+                 `restore --removals-from` 才会作用于这些密钥。"
+            ),
+        }
+    }
     if args.json {
         let told = made.iter().map(|(to, manifest)| told(to, manifest)).collect::<Vec<_>>();
-        return print_json(&json!({ "backups": told }));
+        return print_json(&json!({ "backups": told, "may_be_behind": is_member, "departed_tenants": departed }));
     }
     let mut out = std::io::stdout();
     made.iter()
         .try_for_each(|(to, manifest)| heard(writeln!(out, "{}{}", lang.say("backed up: ", "已备份："), line(to, manifest, lang))))
 }
 
-pub fn put_back(args: &Restore, lang: Lang) -> Result<(), Failure> {
-    let (backup, dir) = (&args.backup, &args.data_dir);
+/// What [`unpack`] has restored.
+struct Unpacked {
+    manifest: Manifest,
+    /// If the backup is of the whole installation.
+    shard: Option<ShardPart>,
+    /// None if no later copy was given.
+    later: Option<LaterRemovals>,
+    has_own_keys: bool,
+}
+
+/// Checks a backup, and makes `dir` a data directory from it.
+fn unpack(args: &Restore, dir: &Path, lang: Lang) -> Result<Unpacked, Failure> {
+    let backup = &args.backup;
     if !is_empty(dir).map_err(Failure::Input)? {
         return Err(Failure::Input(anyhow!("{} is not empty: move its contents away, or choose another directory", dir.display())));
     }
     refuse_keys_in_bucket(args.keys.as_deref(), lang)?;
     let bucket = open_bucket(backup)?;
-    if let Some(bucket) = &bucket {
+    let download = |below: &str| {
         let bar = bar(0, lang.say("downloading", "下载"));
-        let downloaded = bucket.download(&bar);
+        let downloaded = bucket.as_ref().map_or(Ok(()), |bucket| bucket.download(below, &bar));
         bar.finish_and_clear();
-        downloaded?;
+        downloaded
+    };
+    download("")?;
+    let mut local = bucket.as_ref().map_or_else(|| backup.clone(), BackupBucket::directory);
+    let shard = installation::choose(&local, args.shard, args.tenant, lang)?;
+    if let Some(shard) = &shard {
+        download(&format!("{}/", shard.name()))?;
+        local.push(shard.name());
     }
-    let local = bucket.as_ref().map_or_else(|| backup.clone(), BackupBucket::directory);
+    let heir = installation::heir(shard.as_ref(), args.node.as_deref(), lang)?;
     let mut whole = Part::open(&local).map_err(Failure::Input)?;
     whole.with_keys = args.keys.is_none() && !args.without_keys;
     let problem = match whole.manifest.holds {
@@ -140,21 +217,29 @@ pub fn put_back(args: &Restore, lang: Lang) -> Result<(), Failure> {
         return Err(Failure::Input(anyhow!("{} {problem}", backup.display())));
     }
     let mut parts = vec![whole];
-    if let Some(keys) = &args.keys {
+    let keys = match &args.keys {
+        Some(keys) => {
+            let part = installation::choose(keys, shard.as_ref().map(|part| part.shard).or(args.shard), None, lang)?;
+            Some(part.map_or_else(|| keys.clone(), |part| keys.join(part.name())))
+        }
+        None => None,
+    };
+    if let Some(keys) = &keys {
         let part = Part::open(keys).map_err(Failure::Input)?;
         if part.manifest.holds != Holds::Keys {
             return Err(Failure::Input(anyhow!("{} is not a key directory written by `backup --keys`", keys.display())));
         }
         parts.push(part);
     }
-    let mut later = Vec::from_iter(args.keys.as_deref().and_then(removals_in));
-    for copy in &args.removals_from {
+    // Those of all shards: a tenant's removals move with it.
+    let mut later = Vec::from_iter(args.keys.iter().flat_map(|keys| parts_of(keys)).filter_map(|part| removals_in(&part)));
+    for copy in &Vec::from_iter(args.removals_from.iter().flat_map(|copy| parts_of(copy))) {
         let problem = lang.say("is no backup or data directory of release 0.4 or later", "不是 0.4 或更高版本的备份或数据目录");
         later.push(removals_in(copy).ok_or_else(|| Failure::Input(anyhow!("{} {problem}", copy.display())))?);
     }
     let bytes = parts.iter().map(Part::room).sum::<u64>();
     let above = dir.ancestors().skip(1).find(|above| above.is_dir()).unwrap_or(Path::new("."));
-    let free = free(if dir.is_dir() { dir.as_path() } else { above })?;
+    let free = free(if dir.is_dir() { dir } else { above })?;
     if bytes > free {
         let (needed, free) = (bytes.div_ceil(1 << 20), mib(free));
         return Err(Failure::Input(anyhow!(
@@ -165,31 +250,108 @@ pub fn put_back(args: &Restore, lang: Lang) -> Result<(), Failure> {
     let bar = bar(parts.iter().map(|part| 2 * part.manifest.bytes()).sum(), lang.say("checking and copying", "校验并复制"));
     let restored = restore_with_removals(&parts, &later, dir, tidegate_server::cluster::entropy()?, &bar);
     bar.finish_and_clear();
-    let LaterRemovals { removals, opt_outs } = restored?;
-    let manifest = &parts[0].manifest;
+    let taken = restored?;
+    if let Some(heir) = heir {
+        give_to_node(dir, heir, tidegate_server::cluster::entropy()?)?;
+    }
+    let Part { mut manifest, with_keys, .. } = parts.swap_remove(0);
+    manifest.node = heir.map(|heir| heir.0).or(manifest.node);
+    Ok(Unpacked { manifest, shard, later: (!later.is_empty()).then_some(taken), has_own_keys: with_keys })
+}
+
+pub fn put_back(args: &Restore, environment: &tidegate_server::config::Environment, lang: Lang) -> Result<(), Failure> {
+    if let Some((tenant, at)) = args.tenant.zip(args.at.as_deref()) {
+        return installation::put_back_tenant(args, tenant, at, lang);
+    }
+    let checked = args.config.as_deref().map(|file| tidegate_server::config::read_with(file, environment));
+    let checked = checked.transpose().map_err(Failure::Input)?;
+    let backup = &args.backup;
+    let dir = args.data_dir.as_deref().unwrap_or(Path::new("."));
+    let unpacked = unpack(args, dir, lang)?;
+    let Unpacked { manifest, shard, .. } = &unpacked;
+    let LaterRemovals { removals, opt_outs } = unpacked.later.unwrap_or_default();
+    let node_name = args.node.as_ref().or(shard.as_ref().and_then(|part| part.node.as_ref()));
+    if args.rehearse {
+        let summary = args.json.then(|| told(backup, manifest));
+        return rehearsal::run(dir, checked.as_ref(), summary, &line(backup, manifest, lang), lang);
+    }
     if args.json {
         let mut summary = told(dir, manifest);
+        if let Some(part) = shard {
+            summary["shard"] = json!(part.shard);
+            summary["node_name"] = json!(node_name);
+        }
         summary["later_removals"] = json!(removals);
         summary["later_opt_outs"] = json!(opt_outs);
         return print_json(&summary);
     }
     let mut out = std::io::stdout();
     heard(writeln!(out, "{}{}", lang.say("restored: ", "已恢复："), line(dir, manifest, lang)))?;
-    if !later.is_empty() {
+    if let Some(name) = node_name {
+        heard(match lang {
+            Lang::En => writeln!(out, "start node {name} on it, and the shard's other nodes with empty data directories"),
+            Lang::Zh => writeln!(out, "请用它启动节点 {name}，并用空的数据目录启动该分片的其余节点"),
+        })?;
+    }
+    if !dir.join(tidegate_history::DIRECTORY).join(tidegate_history::FILE).exists() {
+        let hint = lang.say(
+            "with a PostgreSQL history, run `tidegate history rewind` before you start the node",
+            "如使用 PostgreSQL 历史库，请在启动节点前运行 `tidegate history rewind`",
+        );
+        heard(writeln!(out, "{hint}"))?;
+    }
+    if unpacked.later.is_some() {
         heard(match lang {
             Lang::En => {
                 writeln!(out, "later opt-outs kept: {opt_outs}; erasures and removals to repeat at the first start: {removals}")
             }
             Lang::Zh => writeln!(out, "备份之后的变更：已保留 {opt_outs} 条退订，首次启动时将重新执行 {removals} 次抹除和移除"),
         })?;
-    } else if parts.len() == 1 && parts[0].with_keys {
-        let since = moment(manifest.began_ms);
-        heard(match lang {
-            Lang::En => writeln!(out, "customers erased after {since} were restored: erase them again"),
-            Lang::Zh => writeln!(out, "{since} 之后抹除的客户数据已被恢复：请重新抹除"),
-        })?;
     }
-    Ok(())
+    warn_of_erasures(&unpacked, lang)
+}
+
+fn warn_of_erasures(unpacked: &Unpacked, lang: Lang) -> Result<(), Failure> {
+    if unpacked.later.is_some() || !unpacked.has_own_keys {
+        return Ok(());
+    }
+    let since = moment(unpacked.manifest.began_ms);
+    heard(match lang {
+        Lang::En => writeln!(std::io::stdout(), "customers erased after {since} were restored: erase them again"),
+        Lang::Zh => writeln!(std::io::stdout(), "{since} 之后抹除的客户数据已被恢复：请重新抹除"),
+    })
+}
+
+/// Nothing in a cluster node's directory shows whether the others have gone on without it.
+fn warn_of_cluster_node(data: Option<&Manifest>, lang: Lang) {
+    let since = data.map(|manifest| moment(manifest.began_ms));
+    match lang {
+        Lang::En => {
+            let lacks = since.map(|since| format!(": its newest entry is from {since}")).unwrap_or_default();
+            eprintln!(
+                "warning: this cluster node may be behind the others{lacks}. `tidegate backup --at URL` makes sure that it is not."
+            );
+        }
+        Lang::Zh => {
+            let lacks = since.map(|since| format!("：其最新日志条目的时间为 {since}")).unwrap_or_default();
+            eprintln!("警告：该集群节点可能落后于其他节点{lacks}。`tidegate backup --at URL` 可确保数据是最新的。");
+        }
+    }
+}
+
+/// The parts of a backup of the whole installation; anything else is its own only part.
+fn parts_of(copy: &Path) -> Vec<PathBuf> {
+    Installation::read(copy).ok().flatten().map_or_else(|| vec![copy.to_owned()], |index| index.parts(copy))
+}
+
+/// The bucket for a new backup, if `to` names one.
+fn new_in_bucket(to: Option<&Path>, lang: Lang) -> Result<Option<BackupBucket>, Failure> {
+    let bucket = to.map(open_bucket).transpose()?.flatten();
+    if bucket.as_ref().map(BackupBucket::exists).transpose()? == Some(true) {
+        let problem = lang.say("that prefix already holds a backup: choose a new one", "该前缀下已有备份：请换一个前缀");
+        return Err(Failure::Input(anyhow!(problem)));
+    }
+    Ok(bucket)
 }
 
 fn open_bucket(place: &Path) -> Result<Option<BackupBucket>, Failure> {

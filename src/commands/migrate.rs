@@ -10,7 +10,7 @@ use indicatif::ProgressBar;
 use serde_json::{Map, Value, json};
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
-use tidegate_history::internal::{Migration, MigrationError, migrate, rewind};
+use tidegate_history::internal::{Migration, MigrationError, has_live_writer, migrate, rewind};
 use tidegate_history::{DIRECTORY, Database, Error, FILE};
 use tidegate_journal::RealDisk;
 use tidegate_server::config::{self, Environment};
@@ -47,11 +47,14 @@ fn run_rewind(args: &Arguments, environment: &Environment, lang: Lang) -> Result
     let checked = config::read_with(&args.config, environment).map_err(Failure::Input)?;
     let dir = args.dir.as_ref().unwrap_or(&checked.data_dir);
     let not_restored = || {
-        let problem = lang.say("this directory was not restored from a cluster node's backup", "该目录不是从集群节点的备份恢复的");
+        let problem = lang.say("this directory was not restored or rebuilt", "该目录未经恢复或重建");
         Failure::Input(anyhow!("{}: {problem}", dir.display()))
     };
-    let shard = tidegate_server::internal::shard_of(&checked).filter(|_| dir.is_dir()).ok_or_else(not_restored)?;
+    let shard = dir.is_dir().then(|| tidegate_server::internal::shard_of(&checked).unwrap_or_default()).ok_or_else(not_restored)?;
     let _stopped = lock(dir)?;
+    if has_live_writer(&checked.history, shard) == Ok(true) {
+        return Err(Failure::check("a running node still writes this history; stop it first"));
+    }
     let rewound = rewind(&dir.join(DIRECTORY), &checked.history, shard).map_err(|error| match error {
         Error::Misconfigured(_) => Failure::Input(anyhow!("{error}")),
         _ => Failure::check(error),

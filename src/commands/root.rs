@@ -69,7 +69,7 @@ pub(crate) enum Command {
     Explain(Explain),
     /// Permanently erase a customer's messages.
     Erase(super::erase::Erase),
-    /// Back up a node's data directory, even while the node runs.
+    /// Back up a running installation, or one node's data directory.
     Backup(super::backup::Backup),
     /// Verify a backup and restore it into a new data directory.
     Restore(super::backup::Restore),

@@ -232,6 +232,11 @@ async fn serve_edge(args: &Serve, checked: Checked, path: &Path, environment: En
     }
     supervise::stopping();
     eprintln!("{}", lang.say("draining", "正在下线"));
+    tokio::select! {
+        () = edge.announce_drain() => {}
+        _ = tokio::signal::ctrl_c() => {}
+        _ = terminate.recv() => {}
+    }
     edge.drain().await?;
     eprintln!("{}", lang.say("stopped; nothing acknowledged was lost", "已停止；已确认的内容均未丢失"));
     Ok(())

@@ -70,12 +70,17 @@ class Pod:
         self.process: subprocess.Popen[bytes] | None = None
         self.addresses: dict[str, str] = {}
         self.replacements: dict[str, str] = {}
-        for port in self.container["ports"]:
+        claims = {
+            volume["name"]: volume["persistentVolumeClaim"]["claimName"]
+            for volume in self.volumes
+            if "persistentVolumeClaim" in volume
+        }
+        for port in self.container.get("ports", []):
             address = next(ADDRESSES)
             self.addresses[port["name"]] = self.replacements[f"0.0.0.0:{port['containerPort']}"] = address
         for mount in self.container["volumeMounts"]:
-            directory = Path(name, mount["name"]).resolve()
-            directory.mkdir(parents=True)
+            directory = Path(claims.get(mount["name"]) or f"{name}/{mount['name']}").resolve()
+            directory.mkdir(parents=True, exist_ok=True)
             self.replacements[mount["mountPath"]] = str(directory)
 
     def localise(self, text: str) -> str:
@@ -83,22 +88,31 @@ class Pod:
         assert set(re.findall(r"([\w.-]+):\d{4}", text)) <= {"127.0.0.1"}, f"an address has no port or Service: {text}"
         return text
 
-    def start(self, manifests: Manifests) -> None:
-        """As in a new pod, only the claimed volume keeps its files."""
+    def project(self, manifests: Manifests) -> None:
+        """Writes the ConfigMap and the Secret, the checksum last: Kubernetes replaces them all at once."""
         for volume in self.volumes:
             directory = Path(self.name, volume["name"])
-            shutil.rmtree(directory)
-            directory.mkdir()
             for source in volume.get("projected", {}).get("sources", []):
                 key = ("Secret", source["secret"]["name"]) if "secret" in source else ("ConfigMap", source["configMap"]["name"])
-                for name, text in manifests[key]["data"].items():
+                for name, text in sorted(manifests[key]["data"].items(), key=lambda item: item[0] == "files.sha256"):
+                    (directory / name).unlink(missing_ok=True)
                     (directory / name).write_text(text if "secret" in source else self.localise(text))
                     (directory / name).chmod(volume["projected"]["defaultMode"])
+
+    def start(self, manifests: Manifests) -> None:
+        """As in a new pod, only claimed volumes keep their files."""
+        for volume in self.volumes:
+            if "persistentVolumeClaim" not in volume:
+                shutil.rmtree(Path(self.name, volume["name"]))
+                Path(self.name, volume["name"]).mkdir()
+        self.project(manifests)
+        assert not any("$$" in word for word in self.container["command"]), "Kubernetes would shorten $$"
+        self.process = self.execute(self.container["command"])
+
+    def execute(self, command: list[str]) -> subprocess.Popen[bytes]:
         env = {entry["name"]: self.localise(entry.get("value", self.name)) for entry in self.container["env"]}
-        self.process = subprocess.Popen(
-            [self.localise(word) for word in self.container["command"]],
-            cwd=self.localise(self.container["workingDir"]),
-            env={"PATH": PATH, **env},
+        return subprocess.Popen(
+            [self.localise(word) for word in command], cwd=self.localise(self.container["workingDir"]), env={"PATH": PATH, **env}
         )
 
     def request(self, path: str, put: dict[str, Any] | None = None) -> Any:
@@ -147,7 +161,7 @@ def create_pods(manifests: Manifests) -> list[Pod]:
     return list(pods.values())
 
 
-def check_cluster(pods: list[Pod], manifests: Manifests) -> None:
+def check_cluster(pods: list[Pod], manifests: Manifests, values: str) -> None:
     first, second, third = pods
     agent = "/v1/tenants/1/agents/7"
     for pod in pods:
@@ -165,6 +179,64 @@ def check_cluster(pods: list[Pod], manifests: Manifests) -> None:
     third.start(manifests)
     first.wait_for_probes()
     assert first.eventually(lambda: first.request(agent))["name"] == "Lin"
+    second.start(manifests)
+    second.wait_for_probes()
+    assert first.container["lifecycle"]["preStop"]["exec"]["command"] == ["sleep", "5"]
+    check_policy_edit(pods, manifests, values)
+    check_restore(pods, manifests, values)
+
+
+def check_policy_edit(pods: list[Pod], before: Manifests, values: str) -> None:
+    def template(manifests: Manifests) -> Any:
+        return manifests["StatefulSet", "tidegate"]["spec"]["template"]
+
+    def has_new_policy() -> None:
+        if pods[0].request("/v1/status")["tenants"][0]["policy"] == old:
+            raise TimeoutError("the policy was not reloaded")
+
+    old = pods[0].request("/v1/status")["tenants"][0]["policy"]
+    Path("edited.toml").write_text(before["ConfigMap", "tidegate"]["data"]["policy.toml"] + '[[queue]]\nname = "sales"\n')
+    after = render(values, "--set-file", "policy=edited.toml")
+    assert template(after) == template(before), "a policy edit would restart the pods"
+    assert template(render(f"{values},config=")) != template(before), "a new configuration must restart them"
+    after["Secret", "tidegate"] = before["Secret", "tidegate"]
+    for pod in pods:
+        pod.project(after)
+    pods[0].eventually(has_new_policy)
+
+
+def check_restore(pods: list[Pod], manifests: Manifests, values: str) -> None:
+    """Runs the CronJob, and then the guide's steps for a restore and for a rebuild."""
+    job = Pod("backup", manifests["CronJob", "tidegate-backup"]["spec"]["jobTemplate"]["spec"]["template"])
+    for (kind, name), service in manifests.items():
+        assert kind != "Service" or not service["spec"]["selector"].items() <= job.labels.items(), f"{name} selects the job"
+    [port] = manifests["Service", "tidegate-shard-1"]["spec"]["ports"]
+    job.replacements[f"tidegate-shard-1:{port['port']}"] = pods[2].addresses[port["targetPort"]]
+    job.start(manifests)
+    assert job.process and job.process.wait(120) == 0, "the backup failed"
+    [backup] = Path("backups").iterdir()
+
+    stopped = render(values, "--set-json", "stoppedShards=[1]")
+    assert stopped["CronJob", "tidegate-backup"]["spec"]["suspend"]
+    idle = [Pod(pod.name, stopped["StatefulSet", "tidegate"]["spec"]["template"]) for pod in pods]
+    assert idle[0].container["command"][0] == "sleep" and not {"startupProbe", "livenessProbe"} & idle[0].container.keys()
+    guide = (ROOT / "docs/operating/kubernetes.md").read_text()
+    [move_away] = re.findall(r"`kubectl exec POD -- (mv [^`]*)`", guide)
+    [restore] = re.findall(r"`kubectl exec tidegate-0 -- (tidegate restore [^`]*)`", guide)
+    [rebuild] = re.findall(r"`kubectl exec POD -- (tidegate cluster rebuild [^`]*)`", guide)
+    for name, emptied, chosen, command in (("1", idle, idle[0], restore), ("2", idle[:2], idle[2], rebuild)):
+        for pod in pods:
+            assert pod.process
+            pod.process.kill()
+            pod.process.wait()
+        for pod in emptied:
+            assert pod.execute(move_away.replace("DATE", name).split()).wait() == 0
+        assert chosen.execute(command.replace("BACKUP", backup.name).split()).wait() == 0, command
+        for pod in pods:
+            pod.start(manifests)
+        for pod in pods:
+            pod.wait_for_probes()
+        assert pods[1].request("/v1/tenants/1/agents/7")["name"] == "Lin"
 
 
 def check_shards(pods: list[Pod], manifests: Manifests) -> None:
@@ -211,8 +283,14 @@ def main() -> None:
         assert ran.returncode != 0 and mistake.split("=")[0] in ran.stderr.decode(), mistake
     assert ("Ingress", "tidegate") in render(f"{values},{OPTIONS}")
 
-    run(check_cluster, render(values))
-    print("the chart's three nodes formed a cluster, served without one, and kept their data through a restart")
+    ran = subprocess.run([HELM, "template", CHART, "--set", f"{values},backup.schedule=@daily"], capture_output=True, check=False)
+    assert ran.returncode != 0 and "backup.claim" in ran.stderr.decode()
+    render(f"{values},backup.schedule=@daily,backup.destination=s3://backups/a,backup.envSecret=s3")
+    render(f"{values},backup.envSecret=s3", "--set-json", "stoppedShards=[1]")
+
+    values += ",backup.schedule=@daily,backup.claim=backups,backup.keysClaim=keys"
+    run(lambda pods, manifests: check_cluster(pods, manifests, values), render(values))
+    print("the chart's three nodes formed a cluster, kept their data through a restart, reloaded a policy, and were restored")
 
     subprocess.run([TIDEGATE, "cluster", "init", "sharded", "--helm", "--shards", "2", "--edges", "1"], check=True)
     os.chdir("sharded")

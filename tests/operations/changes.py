@@ -29,7 +29,6 @@ def grow_single_node(world: World) -> None:
     node = installation.nodes[0]
     installation.stop(node)
     installation.binary = world.new_binary
-    installation.run("cluster", "grow", node.name)
     installation.is_cluster = True
     installation.add_nodes(2, shard=1)
     installation.start(*installation.nodes)

@@ -94,9 +94,7 @@ def restore(world: World) -> None:
         # Without a later copy of the keys, only the old directories know of later erasures.
         removals = [] if world.keeps_keys_apart else [f"--removals-from={directory}" for directory in old_directories]
         restore_directory(world, backup, shard, node.name, *removals)
-        if installation.is_cluster and not backup.is_of_cluster:
-            installation.run("cluster", "grow", node.name)
-        if installation.database and not restores_database and not world.backs_up_whole:
+        if installation.database:
             installation.run("history", "rewind", "-c", f"{node.name}.toml")
     installation.start(*nodes)
 
@@ -141,6 +139,8 @@ def rebuild(world: World) -> None:
         if node != survivor:
             installation.move_data_away(node)
     installation.run("cluster", "rebuild", survivor.name)
+    if installation.database:
+        installation.run("history", "rewind", "-c", f"{survivor.name}.toml")
     installation.start(*members)
 
 

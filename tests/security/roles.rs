@@ -45,6 +45,7 @@ pub fn path_of(path: &str) -> String {
         .replace("{login}", "absent")
         .replace("{name}", "absent")
         .replace("{n}", "1")
+        .replace("{part}", "absent")
         .replace("{plan}", "absent");
     assert!(!filled.contains('{'), "{path}: add a value for its parameter to `path_of`");
     filled

@@ -1,1 +1,98 @@
-//! A single node becomes the first node of a cluster.
+//! A single node becomes the first node of a cluster. `golden/read_back.rs` does the same with each release's data.
+
+use super::shards::stand::{Plan, Stand};
+use serde_json::{Value, json};
+
+/// A customer of tenant 1 writes; gives the conversation.
+pub(super) fn write(stand: &Stand, at: &str, customer: &str, text: &str) -> String {
+    let begun = stand.ok(at, "POST", "/v1/tenants/1/conversations", &json!({ "account": 1, "customer": customer }));
+    let conversation = begun["conversation"].as_str().expect("an id");
+    stand.ok(at, "POST", &format!("/v1/tenants/1/conversations/{conversation}/messages"), &json!({ "text": text }));
+    conversation.to_owned()
+}
+
+/// The customer's messages, with `erased` for an erased one.
+pub(super) fn texts(stand: &Stand, at: &str, conversation: &str) -> Vec<String> {
+    let answer = stand.ask(at, "GET", &format!("/v1/tenants/1/conversations/{conversation}/messages"), &Value::Null);
+    let items = if answer.status == 200 { answer.json()["items"].as_array().expect("items").clone() } else { Vec::new() };
+    let text = |item: &Value| {
+        if item["erased"] == true || item["kind"] == "erased" { Some("erased") } else { item["text"].as_str() }.map(str::to_owned)
+    };
+    items.iter().filter_map(text).collect()
+}
+
+fn erase(stand: &Stand, at: &str, conversation: &str) {
+    stand.ok(at, "POST", &format!("/v1/tenants/1/conversations/{conversation}/leave"), &json!({}));
+    stand.ok(at, "POST", &format!("/v1/tenants/1/conversations/{conversation}/erase"), &json!({}));
+}
+
+#[test]
+fn a_killed_node_whose_log_has_partly_expired_grows_and_can_then_be_lost() {
+    let mut stand = Stand::written(Plan::of(&[3], 0));
+    let file = stand.path("s1a.toml");
+    std::fs::write(&file, std::fs::read_to_string(&file).expect("read").replace("segment_mib = 4", "segment_mib = 1"))
+        .expect("written");
+    stand.start_alone("s1a");
+    let old = write(&stand, "s1a", "old", "from the expired part");
+    let filler = write(&stand, "s1a", "filler", "-");
+    while !stand.path("s1a/wal-00000003.seg").exists() {
+        stand.ok("s1a", "POST", &format!("/v1/tenants/1/conversations/{filler}/messages"), &json!({ "text": "x".repeat(3_900) }));
+    }
+    let mut kept = String::new();
+    for text in ["before a snapshot", "between two"] {
+        kept = write_on(&stand, &kept, text);
+        assert!(stand.take("s1a").terminate().0.success());
+        stand.start_alone("s1a");
+    }
+    // The next customer's key takes the place of the erased one.
+    let gone = write(&stand, "s1a", "gone", "a secret");
+    erase(&stand, "s1a", &gone);
+    let later = write(&stand, "s1a", "later", "erased in the cluster");
+    let last = write(&stand, "s1a", "last", "another secret");
+    erase(&stand, "s1a", &last);
+    write_on(&stand, &kept, "after the last snapshot");
+    stand.kill("s1a");
+    super::expired_log::expire(&stand.path("s1a"));
+
+    stand.write();
+    stand.start_missing();
+    erase(&stand, "s1b", &later);
+    write_on(&stand, &kept, "in the cluster");
+    let has_all = |stand: &Stand, at: &str| {
+        let wanted = ["before a snapshot", "between two", "after the last snapshot", "in the cluster"];
+        stand.until(&format!("{at} to have all messages"), || {
+            texts(stand, at, &kept) == wanted && texts(stand, at, &old) == ["from the expired part"]
+        });
+        for erased in [&gone, &last, &later] {
+            assert_eq!(texts(stand, at, erased), ["erased"], "at {at}");
+        }
+    };
+    stand.names().iter().for_each(|at| has_all(&stand, at));
+    stand.kill("s1a");
+    stand.leader(1);
+    has_all(&stand, "s1c");
+    stand.until("a write without the first node", || {
+        stand.ask("s1b", "PUT", "/v1/tenants/1/replies/hi", &json!({ "title": "Hi", "text": "Hello" })).status < 300
+    });
+}
+
+/// Begins the conversation if it is empty.
+fn write_on(stand: &Stand, conversation: &str, text: &str) -> String {
+    if conversation.is_empty() {
+        return write(stand, "s1a", "kept", text);
+    }
+    stand.ok("s1a", "POST", &format!("/v1/tenants/1/conversations/{conversation}/messages"), &json!({ "text": text }));
+    conversation.to_owned()
+}
+
+#[test]
+fn a_node_that_cannot_grow_keeps_its_data_as_it_was() {
+    let mut stand = Stand::written(Plan::of(&[2], 0));
+    stand.start_alone("s1b");
+    let conversation = write(&stand, "s1b", "mei", "the lamp flickers");
+    stand.kill("s1b");
+    stand.write();
+    stand.run("serve -c @s1b.toml").ends(1, &["list this node first"]);
+    stand.start_alone("s1b");
+    assert_eq!(texts(&stand, "s1b", &conversation), ["the lamp flickers"]);
+}

@@ -1,8 +1,9 @@
 //! Dashboards and alerts ask for what a running node really tells: every metric, and every label, that they name is scraped.
 
+use crate::serve::shards::stand::{Plan, Stand};
 use crate::serve::talk::{meet, soon};
 use crate::support::node::Serve;
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
@@ -25,6 +26,27 @@ fn asked(text: &str, into: &mut BTreeMap<String, BTreeSet<String>>) {
         }
         rest = tail;
     }
+}
+
+/// Of a data node with a bucket and a webhook, of an edge, and of a node with TLS.
+fn metrics_of_optional_parts() -> String {
+    let receiver = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let url = format!("http://{}", receiver.local_addr().expect("an address"));
+    let more = format!(
+        "[webhooks]\nallow_inside = true\n\
+         [storage]\nurl = 's3://shop/live'\nendpoint = '{url}'\naccess_key_id = 'test'\nsecret_key_file = 'admin.token'\n"
+    );
+    let stand = Stand::start(Plan { more, ..Plan::of(&[1], 1) });
+    stand.ok("s1a", "POST", "/v1/tenants/1/webhooks", &json!({ "url": url, "types": ["message.from_customer"] }));
+    let scrape = |name| stand.ask(name, "GET", "/metrics", &Value::Null).text;
+    stand.until("the webhook's metrics", || scrape("s1a").contains("\ntidegate_webhook_lag_seconds{"));
+
+    let site = super::proxy::site_with(super::proxy::TLS);
+    let node = site.start();
+    let mut curl = std::process::Command::new("curl");
+    curl.args(["-sS", "--noproxy", "*", "--oauth2-bearer", super::configured::Site::ADMIN, "--cacert"]);
+    let with_tls = curl.arg(site.path("certificate.pem")).arg(format!("{}/metrics", node.base())).output().expect("curl runs");
+    scrape("s1a") + &scrape("e1") + &String::from_utf8_lossy(&with_tls.stdout)
 }
 
 #[tokio::test]
@@ -51,7 +73,7 @@ async fn dashboards_and_alerts_name_what_is_there() {
     soon("a message", page.send_text("hello")).await;
     let scraped =
         node.get("/metrics").text + &super::mail::metrics_of_a_mailbox() + &super::cluster::stand::Stand::new().metrics(0);
-    let scraped = scraped + &crate::voice::trunks::metrics_of_a_line();
+    let scraped = scraped + &crate::voice::trunks::metrics_of_a_line() + &metrics_of_optional_parts();
     for (name, labels) in wanted {
         let lines: Vec<&str> =
             scraped.lines().filter(|l| l.strip_prefix(&name).is_some_and(|t| t.starts_with(['{', ' ']))).collect();

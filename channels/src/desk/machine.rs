@@ -16,11 +16,14 @@ use crate::names::NameTable;
 use crate::problem::Problem;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
+use tidegate_model::internal::unavailable::placeholder;
 use tidegate_model::output::{Outcome, SeatNotice};
 use tidegate_model::port::{AgentGrant, PortError, Replies, SeatSnapshot, TranscriptItem};
 use tidegate_model::{ClaimId, ConversationId, Millis, OfferId, TenantId, Timestamp};
 
 const AGAIN: Millis = Millis(50);
+/// The pause after a conversation could not be read.
+const AFTER_FAULT: Millis = Millis(1_000);
 const OUT_MAX: usize = 64;
 /// Close code of a desk that another one replaced.
 pub const REPLACED: u16 = 4001;
@@ -126,7 +129,11 @@ enum Phase {
 #[derive(Debug, Default)]
 struct Cursor {
     sent: u32,
+    /// The time of that item.
+    sent_at: Timestamp,
     known: u32,
+    /// Up to this number, items are read one by one.
+    singly_until: u32,
     dirty: bool,
     /// The seat serves it no more: what is known is sent, then the cursor goes.
     leaving: bool,
@@ -139,6 +146,10 @@ struct Cursor {
 impl Cursor {
     fn wants(&self) -> bool {
         self.again_at.is_none() && (self.known > self.sent || (self.dirty && !self.leaving))
+    }
+
+    fn page_size(&self, limits: &DeskLimits) -> usize {
+        if self.sent < self.singly_until { 1 } else { limits.page }
     }
 
     fn done(&self) -> bool {
@@ -583,11 +594,21 @@ impl Machine {
                 }
             }
             Ok(items) => {
-                cursor.dirty = items.len() >= self.limits.page;
+                cursor.dirty = items.len() >= cursor.page_size(&self.limits);
                 self.page = Some((conversation, items.into_iter()));
             }
             Err(PortError::Unknown) => cursor.again_at = Some(now + AGAIN),
             Err(PortError::Busy { retry_after }) => cursor.again_at = Some(now + retry_after),
+            Err(PortError::AskAgain { .. }) => cursor.again_at = Some(now + AFTER_FAULT),
+            // A damaged entry is this conversation's fault alone. Single items are read until it is passed.
+            Err(PortError::LogFailed) if cursor.sent < cursor.singly_until => {
+                if cursor.sent < cursor.known {
+                    self.page = Some((conversation, vec![placeholder(cursor.sent + 1, cursor.sent_at)].into_iter()));
+                } else {
+                    cursor.again_at = Some(now + AFTER_FAULT);
+                }
+            }
+            Err(PortError::LogFailed) => cursor.singly_until = cursor.sent.saturating_add(self.limits.page as u32),
             Err(error) => {
                 self.refuse(None, &Problem::port(&error));
                 self.close(close::TRY_LATER, "transcript unavailable");
@@ -639,7 +660,7 @@ impl Machine {
                 let (conversation, after) = (*conversation, cursor.sent);
                 self.turn = conversation;
                 self.fetching = Some(conversation);
-                return Some(Act::Fetch { grant, conversation, after, max: self.limits.page });
+                return Some(Act::Fetch { grant, conversation, after, max: cursor.page_size(&self.limits) });
             }
             // Everything that is there was read: the newest message is the one that waits.
             if let Some((conversation, n, question, before)) = self.hints.as_mut().and_then(Hints::next) {
@@ -656,7 +677,7 @@ impl Machine {
         let (conversation, items) = self.page.as_mut()?;
         let conversation = *conversation;
         let found = match self.cursors.get_mut(&conversation) {
-            Some(cursor) => items.find(|item| item.n > cursor.sent).map(|item| (item, cursor)),
+            Some(cursor) => item::next_after(cursor.sent, items).map(|item| (item, cursor)),
             None => None,
         };
         let Some((item, cursor)) = found else {
@@ -664,10 +685,6 @@ impl Machine {
             self.cursors.retain(|_, cursor| !cursor.done());
             return None;
         };
-        if item.n != cursor.sent + 1 {
-            self.close(close::INTERNAL, "a gap in a transcript");
-            return self.out.pop_front();
-        }
         if cursor.leaving && item.n > cursor.known {
             // Written after the contact had left this seat: not for this desk.
             self.page = None;
@@ -675,6 +692,7 @@ impl Machine {
             return None;
         }
         cursor.sent = item.n;
+        cursor.sent_at = item.at;
         self.hints.iter_mut().for_each(|hints| hints.item(tenant, conversation, &item, &self.names));
         Some(Act::SendItem(item::frame(tenant, &item, Some(conversation), &self.names)))
     }

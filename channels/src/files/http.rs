@@ -117,11 +117,16 @@ pub(crate) async fn desk_download(
             served.push(kept);
         }
         // Files of a customer's other conversations are read with their words, and as long.
+        let mut unread = None;
         for conversation in served.clone() {
-            let others = shared.desk_port.history(tenant, seat, conversation).await.unwrap_or_default();
-            served.extend(others.iter().map(|other| other.conversation));
+            match shared.desk_port.history(tenant, seat, conversation).await {
+                Ok(others) => served.extend(others.iter().map(|other| other.conversation)),
+                Err(PortError::Unknown) => {}
+                Err(error) => unread = Some(Problem::port(&error)),
+            }
         }
-        download(&files, tenant, &served, &file, &headers, held).await
+        let found = download(&files, tenant, &served, &file, &headers, held).await;
+        found.map_err(|problem| unread.filter(|_| problem.status == 404).unwrap_or(problem))
     };
     answer(shared, result.await)
 }
@@ -221,14 +226,17 @@ async fn download(
     let shared = &*files.shared;
     let blobs = blobs(shared)?;
     let hash = FileHash::parse(file).ok_or_else(unknown_file)?;
-    let mut facts: Option<FileFacts> = None;
+    // A conversation that cannot be read does not hide another's file.
+    let mut facts: Result<FileFacts, Problem> = Err(unknown_file());
     for conversation in conversations {
-        facts = blobs.shared(tenant, *conversation, hash).await.map_err(|error| of_blob(&error))?;
-        if facts.is_some() {
+        if let Some(found) = blobs.shared(tenant, *conversation, hash).await.transpose() {
+            facts = found.map_err(|error| of_blob(&error));
+        }
+        if facts.is_ok() {
             break;
         }
     }
-    let facts = facts.ok_or_else(unknown_file)?;
+    let facts = facts?;
     let tag = format!("\"{hash}\"");
     // The right to read has been checked: "you have it already" tells nothing new.
     let known = headers.get(header::IF_NONE_MATCH).and_then(|value| value.to_str().ok());

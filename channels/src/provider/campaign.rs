@@ -12,6 +12,7 @@ use crate::outbound::{Dispatched, NotStarted, OptOutBy, OutboundAttempt};
 use parking_lot::Mutex;
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_model::internal::unavailable::{TRY_LATER, is_placeholder};
 use tidegate_model::output::Item;
 use tidegate_model::port::{BoxFuture, PortError, TranscriptItem};
 use tidegate_model::{ConversationId, CustomerId, Timestamp};
@@ -183,9 +184,9 @@ impl Campaigns {
             }
             return Ok(false);
         }
-        // An opt-out counts even if the conversation cannot be read.
-        let History { notes, is_unanswered, .. } = history.unwrap_or_default();
-        let mut stored = Ok(is_unanswered);
+        // An opt-out counts even if the conversation cannot be read. It is asked for again, since a note may name another address.
+        let mut stored = history.as_ref().map(|history| history.is_unanswered).map_err(PortError::clone);
+        let notes = history.map(|history| history.notes).unwrap_or_default();
         // WhatsApp writes some countries' numbers in another way than the list does.
         for address in notes.last().map(|note| &note.to).filter(|to| *to != address).into_iter().chain([address]) {
             match kind {
@@ -203,13 +204,17 @@ impl Campaigns {
 
     async fn history(&self, thread: ConversationId) -> Result<History, PortError> {
         let (mut history, mut after) = (History::default(), 0);
+        let mut is_partial = false;
         loop {
             let page = match self.recipients.ingress.transcript(self.recipients.tenant, thread, after, PAGE).await {
                 Err(PortError::Unknown) => Vec::new(),
                 page => page?,
             };
             page.iter().for_each(|item| history.add(item));
-            let Some(last) = page.get(PAGE - 1) else { return Ok(history) };
+            is_partial |= page.iter().any(is_placeholder);
+            let Some(last) = page.get(PAGE - 1) else {
+                return if is_partial && history.notes.is_empty() { Err(TRY_LATER) } else { Ok(history) };
+            };
             after = last.n;
         }
     }

@@ -14,6 +14,7 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_model::input::{Inbound, InboundAct};
+use tidegate_model::internal::unavailable::whole;
 use tidegate_model::output::Item;
 use tidegate_model::port::{Delivery, PortError, Promise, PushAnswer, TranscriptItem, Undelivered};
 use tidegate_model::{ConversationId, CustomerId, EffectId, Millis, Timestamp};
@@ -181,7 +182,13 @@ pub(super) async fn restore(sender: &Arc<Sender>) {
 /// Item `n` of a conversation. A node that has just started may need a moment to have it.
 async fn reply(sender: &Sender, conversation: ConversationId, n: u32) -> Option<TranscriptItem> {
     for _ in 0..10 {
-        match sender.ports.ingress.transcript(sender.provider.account().tenant, conversation, n.saturating_sub(1), 1).await {
+        match sender
+            .ports
+            .ingress
+            .transcript(sender.provider.account().tenant, conversation, n.saturating_sub(1), 1)
+            .await
+            .and_then(whole)
+        {
             Ok(items) => return items.into_iter().find(|item| item.n == n && !item.is_erased()),
             Err(PortError::Unknown) => break,
             Err(_) => sleep(Duration::from_secs(1)).await,

@@ -18,6 +18,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use tidegate_model::annotation::{Annotation, Profile};
 use tidegate_model::internal::Fact;
+use tidegate_model::internal::unavailable::{TRY_LATER, is_placeholder};
 use tidegate_model::output::Item;
 use tidegate_model::port::{Delivery, Ingress, PortError, Promise, PushAnswer, Replies, TranscriptItem, Undelivered};
 use tidegate_model::{ConversationId, EventId, Millis, Timestamp};
@@ -335,6 +336,9 @@ impl Peers {
             let after = before.saturating_sub(PAGE + 1);
             let items = ingress.transcript(delivery.tenant, delivery.conversation, after, (before - 1 - after) as usize).await?;
             items.iter().rev().for_each(|item| found.note(item));
+            if (found.address.is_none() || found.spoke_at.is_none()) && items.iter().any(is_placeholder) {
+                return Err(TRY_LATER);
+            }
             before = after + 1;
         }
         let address = found.address.clone().ok_or(PortError::Unknown)?;

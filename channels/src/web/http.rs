@@ -284,15 +284,14 @@ pub(crate) async fn transcript(State(web): State<Arc<WebService>>, headers: Head
     web.sign_ins.check(shared, &grant).await?;
     let mut text = format!("{{\"conversation\":\"{}\",\"items\":[", item::conversation_text(grant.conversation));
     let mut n = query.after;
-    for found in &items {
-        if found.n != n + 1 {
-            return Err(Problem::of("internal", "a gap in the transcript"));
-        }
+    let mut items = items.into_iter();
+    for _ in 0..shared.config.web.page {
+        let Some(found) = item::next_after(n, &mut items) else { break };
         if n > query.after {
             text.push(',');
         }
         n = found.n;
-        text.push_str(&item::frame(grant.tenant, found, None, &shared.config.names));
+        text.push_str(&item::frame(grant.tenant, &found, None, &shared.config.names));
         bump(&shared.counters.items_out);
     }
     let standing = shared.ingress.standing(grant.tenant, grant.conversation);

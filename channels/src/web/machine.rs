@@ -522,14 +522,7 @@ impl Machine {
         }
         let Phase::Open { admission } = &self.phase else { return None };
         let tenant = admission.grant.tenant;
-        while let Some(item) = self.page.next() {
-            if item.n <= self.sent_n {
-                continue;
-            }
-            if item.n != self.sent_n + 1 {
-                self.close(close::INTERNAL, "a gap in the transcript");
-                return self.out.pop_front();
-            }
+        if let Some(item) = item::next_after(self.sent_n, &mut self.page) {
             self.sent_n = item.n;
             let act = Act::SendItem(item::frame(tenant, &item, None, &self.names));
             self.note_standing(item.item);

@@ -16,8 +16,9 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::input::{Inbound, InboundAct};
+use tidegate_model::internal::unavailable::{TRY_LATER, is_placeholder};
 use tidegate_model::output::{Item, Outcome};
-use tidegate_model::port::{CustomerGrant, ERASED, Ingress, PortError};
+use tidegate_model::port::{CustomerGrant, ERASED, Ingress, PortError, TranscriptItem};
 use tidegate_model::{ConversationId, CustomerId, EventId, Millis, TenantId, Timestamp};
 
 /// Conversations whose summaries a node keeps.
@@ -39,6 +40,8 @@ struct Summary {
     owner: Option<Arc<[u8]>>,
     /// The number of the last item that has the verified id.
     verified_n: u32,
+    /// Some items were unavailable, so a sign-in may be among them.
+    is_partial: bool,
 }
 
 /// Another conversation of a verified customer on the same inbox.
@@ -68,6 +71,11 @@ fn body(inbox: &Inbox, subject: &str) -> String {
 }
 
 impl Summary {
+    /// Whether anybody has signed in to it.
+    fn has_owner(&self) -> Result<bool, PortError> {
+        if self.owner.is_none() && self.is_partial { Err(TRY_LATER) } else { Ok(self.owner.is_some()) }
+    }
+
     /// The verified id of whoever signed in to it on this inbox.
     fn subject(&self, inbox: &Inbox) -> Option<&str> {
         std::str::from_utf8(self.owner.as_deref()?).ok()?.strip_prefix(inbox.name.as_str())?.strip_prefix('\t')
@@ -86,12 +94,14 @@ impl SignIns {
                 read => read?,
             };
             let known = summary.n;
-            if known > 0 && items.first().is_none_or(|item| (item.n, item.at) != (known, summary.at)) {
+            let is_known = |item: &TranscriptItem| item.n == known && (item.at == summary.at || is_placeholder(item));
+            if known > 0 && !items.first().is_some_and(is_known) {
                 summary = Summary::default();
                 continue;
             }
             for item in items.iter().filter(|item| item.n > known) {
                 is_whole &= item.n == summary.n + 1;
+                summary.is_partial |= is_placeholder(item);
                 (summary.n, summary.at) = (item.n, item.at);
                 match item.item {
                     Item::Began { .. } => (summary.has_begun, summary.is_open) = (true, true),
@@ -109,7 +119,7 @@ impl SignIns {
                 break;
             }
         }
-        if is_whole && summary.n > 0 && summary.owner.as_ref().is_none_or(|owner| !owner.is_empty()) {
+        if is_whole && !summary.is_partial && summary.n > 0 && summary.owner.as_ref().is_none_or(|owner| !owner.is_empty()) {
             let mut summaries = self.summaries.lock();
             if summaries.len() >= REMEMBERED_MAX {
                 summaries.clear();
@@ -129,7 +139,7 @@ impl SignIns {
         let has_sign_in = shared.inboxes.of(grant.tenant, grant.account).is_none_or(|live| live.has_sign_in);
         Ok(has_sign_in
             && grant.customer.is_none()
-            && self.summary(&*shared.ingress, grant.tenant, grant.conversation).await?.owner.is_some())
+            && self.summary(&*shared.ingress, grant.tenant, grant.conversation).await?.has_owner()?)
     }
 
     /// Refuses such a grant. Call it before a write, and after a read, so that it has seen all that was read.
@@ -137,23 +147,30 @@ impl SignIns {
         if self.is_superseded(shared, grant).await.map_err(|error| Problem::port(&error))? { Err(superseded()) } else { Ok(()) }
     }
 
-    /// The conversations that a customer signed in to on this inbox.
+    /// The conversations that a customer signed in to on this inbox, and whether some of theirs could not be read.
     async fn signed_in_to(
         &self,
         shared: &Shared,
         inbox: &Inbox,
         customer: CustomerId,
-    ) -> Result<Vec<(ConversationId, Summary)>, PortError> {
+    ) -> Result<(Vec<(ConversationId, Summary)>, bool), PortError> {
         let mut found = Vec::new();
+        let mut is_partial = false;
         for conversation in shared.ingress.conversations_of(inbox.tenant, customer).await?.into_iter().take(LOOKED_AT_MAX) {
-            let summary = self.summary(&*shared.ingress, inbox.tenant, conversation).await?;
+            let summary = match self.summary(&*shared.ingress, inbox.tenant, conversation).await {
+                Err(PortError::Busy { .. }) => {
+                    is_partial = true;
+                    continue;
+                }
+                summary => summary?,
+            };
             let is_theirs = summary.subject(inbox).is_some_and(|subject| ids::customer(inbox.tenant, subject) == customer);
             // Retention may have removed the body. The conversation's key still names this customer.
             if is_theirs || summary.owner.as_deref() == Some(ERASED) {
                 found.push((conversation, summary));
             }
         }
-        Ok(found)
+        Ok((found, is_partial))
     }
 
     /// A customer's conversations on this inbox: those with an open contact first, and then the one that was active last.
@@ -165,11 +182,15 @@ impl SignIns {
         customer: CustomerId,
         subject: Option<&str>,
     ) -> Result<Vec<(ConversationId, Summary)>, PortError> {
-        let mut own = self.signed_in_to(shared, inbox, customer).await?;
+        let (mut own, is_partial) = self.signed_in_to(shared, inbox, customer).await?;
         let subject = subject.or_else(|| own.iter().find_map(|(_, summary)| summary.subject(inbox)));
         if let Some(usual) = subject.map(|subject| ids::conversation(inbox.account, subject, true)) {
             own.retain(|(conversation, _)| *conversation != usual);
             own.push((usual, self.summary(&*shared.ingress, inbox.tenant, usual).await?));
+        }
+        // An open chat goes on. Otherwise the one that could not be read may be the newest.
+        if is_partial && !own.iter().any(|(_, summary)| summary.is_open) {
+            return Err(TRY_LATER);
         }
         own.sort_by_key(|(_, summary)| std::cmp::Reverse((summary.is_open, summary.at)));
         Ok(own)
@@ -214,7 +235,7 @@ impl SignIns {
                 return Ok(Choice::Own(anonymous));
             }
             if summary.is_open
-                && summary.owner.is_none()
+                && summary.has_owner() == Ok(false)
                 && shared.ingress.logic_version(tenant).await? >= Annotation::SignIn.since()
             {
                 return Ok(Choice::Anonymous(anonymous));
@@ -278,7 +299,7 @@ pub(crate) async fn check_once(ingress: &dyn Ingress, grant: &CustomerGrant) -> 
         return Ok(());
     }
     let summary = SignIns::default().summary(ingress, grant.tenant, grant.conversation).await;
-    summary.map_err(|error| Problem::port(&error))?.owner.map_or(Ok(()), |_| Err(superseded()))
+    if summary.and_then(|summary| summary.has_owner()).map_err(|error| Problem::port(&error))? { Err(superseded()) } else { Ok(()) }
 }
 
 pub(super) fn superseded() -> Problem {

@@ -116,17 +116,18 @@ fn an_early_wake_does_not_spin() {
 }
 
 #[test]
-fn a_gap_in_the_transcript_is_an_error_and_never_sent() {
+fn a_gap_in_the_transcript_is_sent_as_unavailable_items() {
     let mut machine = open_web(web_limits(), 0);
+    let mut sent = Vec::new();
     while let Some(act) = machine.poll() {
         match act {
-            web::Act::Fetch { .. } => machine.on_page(Timestamp(0), Ok(log(4).split_off(2))),
-            web::Act::SendItem(text) => panic!("{text}"),
-            web::Act::Close { code, .. } => return assert_eq!(code, close::INTERNAL),
+            web::Act::Fetch { after: 0, .. } => machine.on_page(Timestamp(0), Ok(log(4).split_off(2))),
+            web::Act::SendItem(text) => sent.push((machine.progress().0, text.contains(r#""unavailable":true"#))),
+            web::Act::Close { reason, .. } => panic!("{reason}"),
             _ => {}
         }
     }
-    panic!("the gap went unseen");
+    assert_eq!(sent, [(1, true), (2, true), (3, false), (4, false)]);
 }
 
 /// Busy gives back everything behind it, so that a later act is never decided before an earlier one.

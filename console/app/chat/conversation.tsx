@@ -5,7 +5,7 @@ import type { VNode } from "preact";
 import { dateTime } from "../lib/dates";
 import { language } from "../lib/language";
 import { itemText } from "../lib/text";
-import type { Entry } from "../transcript/entries";
+import { type Entry, unavailableEntry } from "../transcript/entries";
 import { isAutomatic, type Item, type Outgoing } from "../transcript/item";
 import { richText } from "../transcript/links";
 import { shared } from "../transcript/messages";
@@ -85,7 +85,8 @@ export function Conversation(): VNode {
   const questions = questionsOf(items.value, unshown.filter((one) => !one.failed).map((one) => one.body));
   const shown = forCustomer(items.value);
   const lastMessage = outgoing.length ? undefined : shown.findLast((item) => item.kind === "customer" || isReply(item) || item.kind === "ended");
-  const entries = shown.flatMap((item) => entryOf(item, lastMessage, questions.get(item.n)) ?? []);
+  const entries = shown.flatMap((item, at) =>
+    item.unavailable ? unavailableEntry(item, shown[at - 1]) : (entryOf(item, lastMessage, questions.get(item.n)) ?? []));
   return (
     <Transcript
       label={t("log")}

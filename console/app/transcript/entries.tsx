@@ -66,6 +66,10 @@ export interface EntriesProps {
   unreadAfter?: number;
 }
 
+/** One line stands for a run of items that cannot be read. */
+export const unavailableEntry = (item: Item, previous?: Item): Entry[] =>
+  previous?.unavailable ? [] : [{ type: "event", item, text: shared("messages-unavailable"), tone: "warn" }];
+
 const GROUP_MS = 5 * 60_000;
 
 const classes = (...names: unknown[]): string => names.filter(Boolean).join(" ");

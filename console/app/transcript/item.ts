@@ -26,6 +26,8 @@ export interface Item {
   file?: Attachment;
   erased?: boolean;
   expired?: boolean;
+  /** It stands for an item that cannot be read now. */
+  unavailable?: boolean;
   queue?: string;
   exit?: string;
   reason?: string;

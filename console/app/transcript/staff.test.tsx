@@ -34,6 +34,13 @@ test("a handover note never shows the reason's code, also where the AI agent is 
   expect([texts("[data-n='2'] .transcript-bubble"), texts("[data-n='4'] .transcript-bubble")]).toEqual([["A broken lamp"], ["status: open"]]);
 });
 
+test("one line stands for a run of unavailable items", () => {
+  const missing = { kind: "other", text: undefined, unavailable: true };
+  const { texts } = show(numbered(missing, missing, missing, {}));
+  expect(texts(".transcript-event[data-n]")).toEqual(["Some earlier messages are unavailable. Reload the page later to try again."]);
+  expect(texts(".transcript-bubble")).toEqual(["hello"]);
+});
+
 test("the unread line stands before the first incoming message", () => {
   const { all } = show(numbered({}, { kind: "agent", seat: "1" }, {}, {}), { unreadAfter: 1 });
   expect(all("[data-unread] + li").map((one) => one.dataset.n)).toEqual(["3"]);

@@ -3,7 +3,7 @@
 import { Bot, Mail } from "lucide-preact";
 import type { ComponentChildren, VNode } from "preact";
 import { itemText, visible, visibleName } from "../lib/text";
-import { Entries, type Entry } from "./entries";
+import { Entries, type Entry, unavailableEntry } from "./entries";
 import { AudioButton } from "./file";
 import { type FetchFile, isAutomatic, type Item, keyOf, type Outgoing } from "./item";
 import { shared } from "./messages";
@@ -160,7 +160,7 @@ function entriesOf(props: StaffItemsProps): Entry[] {
   }
 
   const ordered = withMails(asWritten(items));
-  return (arrange?.(ordered) ?? ordered).flatMap((item) => entry(item) ?? []);
+  return (arrange?.(ordered) ?? ordered).flatMap((item, at, all) => (item.unavailable ? unavailableEntry(item, all[at - 1]) : (entry(item) ?? [])));
 }
 
 /** Only the `li` elements, for an `<ol class="transcript-list">`. */

@@ -5,6 +5,7 @@ typing = is typing…
 earlier = Show earlier messages
 erased = Message deleted
 expired = This message has expired.
+messages-unavailable = Some earlier messages are unavailable. Reload the page later to try again.
 unsent = Not sent
 download = Download
 download-failed = The download failed. Please try again later.

@@ -5,6 +5,7 @@ typing = 正在输入…
 earlier = 显示更早的消息
 erased = 消息已删除
 expired = 该消息已过保留期。
+messages-unavailable = 部分较早的消息暂时无法显示，请稍后刷新页面重试。
 unsent = 未发送
 download = 下载
 download-failed = 下载失败，请稍后再试。

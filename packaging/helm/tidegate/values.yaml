@@ -38,7 +38,7 @@ config: |
   name = "shop"
   account = 1
   allow = { queues = ["support"] }
-# policy.toml
+# policy.toml. A change to it or to `files` is reloaded, and restarts no pod.
 policy: |
   name = "default"
   default_queue = "support"
@@ -72,12 +72,30 @@ persistence:
   size: 20Gi
   storageClass: ""
 
+backup:
+  # When a CronJob backs up the whole installation, such as "30 3 * * *". None is created without it.
+  schedule: ""
+  # An existing ReadWriteMany claim, mounted at /mnt/backup.
+  claim: ""
+  # Each backup goes into a new directory below this one, or below s3://BUCKET/PREFIX.
+  destination: /mnt/backup
+  # A second such claim, mounted at /mnt/keys. With it, the keys are kept apart from the backups, in /mnt/keys/current.
+  keysClaim: ""
+  # A Secret whose entries become environment variables, such as AWS_ACCESS_KEY_ID.
+  envSecret: ""
+  # The node to ask; shard 1's Service by default. Set it if the nodes' certificate has another name.
+  url: ""
+# Shards whose pods hold their volumes and the backups but run no node, for a restore or a rebuild.
+stoppedShards: []
+
 # Enough to begin with. For a peak, take the figures from the sizing table in docs/operating/scale-out.md; `edges.resources` too.
 resources:
   requests:
     cpu: "1"
     memory: 1Gi
 terminationGracePeriodSeconds: 360
+# How long a deleted pod serves on before it is told to stop, so that Services and the Ingress can drop it first.
+preStopSeconds: 5
 # "required" puts each pod of a shard on its own machine. "preferred" also runs on a one-machine trial cluster.
 antiAffinity: required
 nodeSelector: {}

@@ -29,7 +29,7 @@ pub mod internal {
 
     /// What a configuration file sets, beside policies, rosters and resources.
     pub mod declared {
-        pub use crate::http::declared::{Item, left_out, read_all, replace_sign_in};
+        pub use crate::http::declared::{Item, follow_secrets, left_out, read_all, replace_sign_in};
     }
 
     /// What the server implements and calls in a cluster with shards.
@@ -38,10 +38,16 @@ pub mod internal {
         pub use tidegate_people::internal::{DirectoryError, ListedShard, Placement, Shards};
     }
 
+    /// What the server implements for backups of the whole installation.
+    pub mod backups {
+        pub use crate::http::backups::{BackupContent, BackupPart, BackupPartStatus, Backups, BegunBackup, attach};
+    }
+
     /// What the server implements and calls for moves between shards.
     pub mod moves {
         pub use crate::http::moves::{
-            MoveDelay, MovePhase, PlannedMove, RebalancePlan, ShardLoad, TenantMove, TenantMoves, attach, policy_versions,
+            MoveDelay, MovePhase, PlannedMove, RebalancePlan, ShardLoad, TenantMove, TenantMoves, TenantRestore, attach,
+            policy_versions,
         };
     }
 

@@ -18,6 +18,9 @@ pub mod transcript;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::cell::config::CellBuilder;
+    pub use crate::cell::handle::logged_conversations;
     pub use crate::cell::handle::{policy_hashes, submit_in_term};
     pub use crate::cell::prepare::Lookup;
+    pub use crate::cell::restore::Restore;
+    pub use crate::cell::snapshots::{relocate_snapshot, snapshot_time};
 }

@@ -107,7 +107,7 @@ impl Cluster {
                 let leader = leader.or(status.leader);
                 if leader.is_some_and(|leader| leader != self.inner.me) {
                     alone_since = None;
-                } else if alone_since.get_or_insert_with(Instant::now).elapsed() > ALONE {
+                } else if alone_since.get_or_insert_with(Instant::now).elapsed() > self.at_distance(ALONE) {
                     break;
                 }
                 answer = match leader {

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tidegate_model::NodeId;
 
-/// From one look to the next.
+/// From one look to the next on a near network. Looks are rarer at a distance, which lengthens all times below.
 pub(super) const LOOK: Duration = Duration::from_millis(50);
 /// Looks without an answer after which a node counts as out of reach: within one lease and one election.
 const UNANSWERED: u32 = 12;

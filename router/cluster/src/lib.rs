@@ -20,8 +20,10 @@ mod catch_up;
 mod clock;
 mod compat;
 mod conditional;
+mod distance;
 mod forward;
 mod gateway;
+mod growth;
 mod health;
 mod hints;
 #[doc(hidden)]
@@ -311,6 +313,11 @@ impl Cluster {
         }
     }
 
+    /// A time that suits a near network, made to suit this cluster's.
+    fn at_distance(&self, time: Duration) -> Duration {
+        self.inner.site.distance.scale(time)
+    }
+
     fn others(&self) -> Vec<NodeId> {
         self.inner.nodes.load().iter().copied().filter(|node| *node != self.inner.me).collect()
     }
@@ -400,7 +407,7 @@ impl Cluster {
                     continue;
                 }
             }
-            if timeout(HAND_OVER, self.replaced(self.inner.me)).await.is_ok() {
+            if timeout(self.at_distance(HAND_OVER), self.replaced(self.inner.me)).await.is_ok() {
                 return true;
             }
         }

@@ -1,4 +1,4 @@
-//! Looks at this node and the others twenty times a second, and acts on what `health` makes of it.
+//! Looks at this node and the others twenty times a second, or less often at a distance, and acts on what `health` makes of it.
 //!
 //! A node that is apart ends the waits of its inputs; one that sheds tells whoever holds its sockets; one that limps gives the lead away.
 //! Stalls are counted by a thread that does nothing else, so that a busy runtime is no stall: at a peak the leader is the busiest node,
@@ -95,7 +95,7 @@ impl Cluster {
                 let cluster = self.clone();
                 handing_over = Some(self.inner.runtime.spawn(async move { cluster.hand_over(None).await }));
             }
-            self.inner.site.beat(LOOK).await;
+            self.inner.site.beat(self.at_distance(LOOK)).await;
         }
     }
 

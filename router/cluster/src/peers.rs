@@ -73,8 +73,8 @@ impl Peer {
         Self { heard: Some(Instant::now()), news, ..Self::default() }
     }
 
-    fn answered(&mut self, took: Duration) {
-        self.answers += u64::from(took <= ANSWER_IN_TIME);
+    fn answered(&mut self, took: Duration, allowed: Duration) {
+        self.answers += u64::from(took <= allowed);
         self.round_trips.truncate(ROUND_TRIPS - 1);
         self.round_trips.push_front(took);
     }
@@ -243,7 +243,7 @@ impl Cluster {
             match self.ask(peer, &Question::News(self.news(untold.clone()))).await {
                 Some(Answer::News(news)) => {
                     self.note(peer, news);
-                    self.inner.peers.lock().entry(peer).or_default().answered(asked.elapsed());
+                    self.inner.peers.lock().entry(peer).or_default().answered(asked.elapsed(), self.at_distance(ANSWER_IN_TIME));
                     has_missed = has_missed && !self.learn_desks(peer).await;
                 }
                 _ => {

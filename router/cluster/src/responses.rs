@@ -7,7 +7,7 @@ use super::messages::Question;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-/// The longest that a write waits for the other nodes.
+/// The longest that a write waits for the other nodes, on a near network.
 const PATIENCE: Duration = Duration::from_millis(250);
 
 pub(super) type Keeper = OnceLock<Box<dyn Fn(&str) + Send + Sync>>;
@@ -27,6 +27,6 @@ impl Cluster {
         let sent = self.inner.runtime.spawn(async move {
             futures_util::future::join_all(peers.into_iter().map(|peer| cluster.ask(peer, &question))).await;
         });
-        let _in_time = tokio::time::timeout(PATIENCE, sent).await.is_ok();
+        let _in_time = tokio::time::timeout(self.at_distance(PATIENCE), sent).await.is_ok();
     }
 }

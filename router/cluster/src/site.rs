@@ -7,6 +7,7 @@
 //!
 //! Cells are numbered from 1 without a gap, and every node has a replica of each. It refuses to know what happens in one.
 
+use super::distance::{Distance, Patient, keep_measuring};
 use super::monitor::Lookout;
 use super::placement::{Placement, Register};
 use super::routing_table::Atlas;
@@ -25,8 +26,14 @@ use tokio::time::{Instant, Sleep, sleep_until};
 
 /// See the module head.
 pub(super) struct Site {
+    /// Its deadlines allow for the distance.
     pub transport: Arc<dyn Transport>,
+    /// The same with deadlines as they are given.
+    pub direct: Arc<dyn Transport>,
+    pub distance: Arc<Distance>,
     pub log: tidegate_replica::Node,
+    /// The record store's, once it has started.
+    pub record_log: OnceLock<tidegate_replica::Node>,
     pub runtime: tokio::runtime::Handle,
     /// Runs Raft and the heartbeats; the same as `runtime` unless the transport has its own.
     pub consensus: tokio::runtime::Handle,
@@ -70,8 +77,11 @@ pub async fn open<D: Disk + Clone>(
     let lookouts: Arc<[Arc<Lookout>]> = disks.iter().map(|_| Arc::default()).collect();
     let (wire, disk) = (Arc::new(Way(Arc::clone(&transport), Arc::clone(&lookouts))), disks[0].clone());
     let consensus = transport.consensus_runtime().unwrap_or_else(|| runtime.clone());
-    let opened = consensus.spawn_blocking(move || tidegate_replica::Node::open(disk, wire, log));
-    let (log, opened) = opened.await.map_err(|_| JoinError::Runtime)??;
+    let opened = consensus.spawn_blocking(move || (Distance::read(&disk), tidegate_replica::Node::open(disk, wire, log)));
+    let (distance, opened) = opened.await.map_err(|_| JoinError::Runtime)?;
+    let (log, opened) = opened?;
+    let distance = Arc::new(distance);
+    distance.apply(&log);
     for damage in &opened.damage {
         tracing::warn!(cell = %damage.cell, held = damage.held.0, "this node's log is being repaired from the other nodes: {}", damage.what);
     }
@@ -81,8 +91,11 @@ pub async fn open<D: Disk + Clone>(
     let atlas = Arc::new(Atlas::new(placement.homes()));
     let deskless = Mutex::default();
     let site = Arc::new(Site {
-        transport,
+        transport: Arc::new(Patient(Arc::clone(&transport), Arc::clone(&distance))),
+        direct: transport,
+        distance,
         log,
+        record_log: OnceLock::new(),
         runtime,
         consensus,
         began,
@@ -100,11 +113,13 @@ pub async fn open<D: Disk + Clone>(
         let register = Arc::new(Register::open(file, &placement)?);
         site.register.get_or_init(|| Arc::clone(&register));
         let cells: Arc<[OnceLock<Cluster>]> = disks.iter().map(|_| OnceLock::new()).collect();
-        let switch = Arc::new(Switch { cells: Arc::clone(&cells), register: Arc::clone(&register) });
+        let distance = Arc::clone(&site.distance);
+        let switch = Arc::new(Switch { cells: Arc::clone(&cells), register: Arc::clone(&register), distance });
         site.transport.serve(ServiceId::Raft, Arc::new(site.log.clone()));
         for service in [ServiceId::Control, ServiceId::Cell, ServiceId::Blob, ServiceId::Live] {
             site.transport.serve(service, switch.clone());
         }
+        site.consensus.spawn(keep_measuring(Arc::downgrade(&site), nodes.clone(), disks[0].clone()));
         register.agree(&placement, &*site.transport, me, &site.voting(&nodes)).await?;
         let start = |(cell, (disk, served)): (u32, (&D, _))| {
             let has_log = opened.cells.contains(&CellId(cell));
@@ -163,6 +178,10 @@ impl Site {
         }
     }
 
+    pub fn has_left(&self) -> bool {
+        self.staying.load(Ordering::Acquire) == 0
+    }
+
     /// One cell goes; with the last one the log ends.
     pub async fn leave(&self) {
         if self.staying.fetch_sub(1, Ordering::AcqRel) == 1 {
@@ -181,12 +200,14 @@ impl Site {
 struct Switch {
     cells: Arc<[OnceLock<Cluster>]>,
     register: Arc<Register>,
+    distance: Arc<Distance>,
 }
 
 impl Service for Switch {
     fn serve(&self, from: NodeId, request: Request) -> BoxFuture<Result<Vec<u8>, Refused>> {
         let cluster = place_of(request.cell).and_then(|place| self.cells.get(place)?.get().cloned());
         match (request.service, cluster) {
+            (ServiceId::Control, None) if request.body.is_empty() => Box::pin(std::future::ready(Ok(self.distance.answer()))),
             (ServiceId::Control, None) if request.cell.is_none() => Box::pin(Arc::clone(&self.register).answer(request.body)),
             (ServiceId::Control, Some(cluster)) => peers::Desk(cluster).serve(from, request),
             (ServiceId::Cell, Some(cluster)) => gateway::Counter(cluster).serve(from, request),
@@ -202,7 +223,7 @@ struct Way(Arc<dyn Transport>, Arc<[Arc<Lookout>]>);
 
 impl Wire for Way {
     fn request(&self, peer: NodeId, request: Request, deadline: Millis) -> BoxFuture<Result<Vec<u8>, WireError>> {
-        // A leader that is heard and hears nothing would keep the others from electing. For two seconds at most: the log's progress
+        // A leader that is heard and hears nothing would keep the others from electing. For forty looks at most: the log's progress
         // never hangs on this judgement.
         let is_muted = |lookout: &Arc<Lookout>| lookout.fitness() == Fitness::Apart;
         let is_muted = match place_of(request.cell) {

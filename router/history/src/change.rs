@@ -64,6 +64,8 @@ pub(crate) enum What {
     },
     /// The offset from log time to the real time, from now on.
     Clock(i64),
+    /// Log time has skipped so far ahead at a start.
+    Jump(tidegate_model::Millis),
     /// The tenant moves to another cell.
     Left,
     /// The tenant has moved to this cell.
@@ -90,6 +92,11 @@ fn queues_of(policy: &Policy) -> What {
 pub(crate) fn changes_of(step: &Step<'_>, mut take: impl FnMut(Change)) {
     let mut take = |at, what| take(Change { tenant: step.tenant, seq: step.seq, logged_at: step.at, at, what });
     let input = |seq| Some(codec::decode((step.entry)(seq)?).ok()?.input);
+    if let Some(Input::LeaderStarted { gap, .. }) = input(step.seq)
+        && gap >= crate::clock::CORRECTION
+    {
+        take(step.at, What::Jump(gap));
+    }
     for output in step.outputs {
         let what = match *output {
             Output::Transcript { conversation, n, seq, at, item, .. } => {

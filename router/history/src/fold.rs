@@ -3,6 +3,7 @@
 //! Everything here is also in the database after each batch, so that any node can go on from the cursor.
 
 use crate::change::{Change, What};
+use crate::clock::{CORRECTION, Clock, Jump};
 use crate::people::FormerAgent;
 use crate::rows::{Cause, Contact, HOUR_MS, Segment, Stay, reason_of};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -52,11 +53,8 @@ impl Agent {
     }
 }
 
-/// A smaller change of the clock's offset is log time making up for it.
-const CORRECTION_MS: u64 = 30_000;
-
-fn shift<const N: usize>(times: [&mut Timestamp; N], optional: [&mut Option<Timestamp>; 3], by_ms: i64) {
-    times.into_iter().chain(optional.into_iter().flatten()).for_each(|time| *time = time.shifted(by_ms));
+fn convert<const N: usize>(times: [&mut Timestamp; N], optional: [&mut Option<Timestamp>; 3], to: impl Fn(Timestamp) -> Timestamp) {
+    times.into_iter().chain(optional.into_iter().flatten()).for_each(|time| *time = to(*time));
 }
 
 /// Only a task whose start has not come names a queue that it has not entered. Reports have the same rule.
@@ -96,6 +94,7 @@ pub(crate) struct Changed<'a> {
     pub hourly: BTreeMap<(u64, &'static str, u64, u64), u64>,
     pub labels: BTreeMap<(&'static str, u64), &'a str>,
     pub has_left: bool,
+    pub has_jumped: bool,
     /// The node is under pressure, so contacts are only queued for the search index.
     pub defers_indexing: bool,
     /// Also when a scheduled task has started or ended. After either, contacts' ids and start times may differ in order.
@@ -114,8 +113,8 @@ pub(crate) struct Open {
     pub agents: HashMap<SeatId, Agent>,
     /// For an outbound call, the latest segment that has a disposition.
     pub disposed_in: HashMap<ContactId, u64>,
-    /// Changes come in log time, and are stored in the real time: this much later.
-    pub clock_offset_ms: i64,
+    /// Changes come in log time, and are stored in the real time.
+    pub clock: Clock,
     by_conversation: HashMap<ConversationId, ContactId>,
     /// The announcement of a ticket, which comes just before its contact begins.
     ticket: Option<(ConversationId, (ReasonName, Timestamp, ConversationId))>,
@@ -156,7 +155,7 @@ impl Open {
     }
 
     pub fn apply<'a>(&mut self, change: &'a Change, changed: &mut Changed<'a>) {
-        let (at, hour_of) = (change.at.shifted(self.clock_offset_ms), |at: Timestamp| at.0 / HOUR_MS * HOUR_MS);
+        let (at, hour_of) = (self.clock.real(change.at), |at: Timestamp| at.0 / HOUR_MS * HOUR_MS);
         match &change.what {
             What::Began { conversation, contact: id, account, customer } => {
                 let ticket = self.ticket.take().filter(|(of, _)| of == conversation).map(|(_, ticket)| ticket);
@@ -171,7 +170,7 @@ impl Open {
                 changed.items.push(NewItem { contact, conversation: *conversation, n: *n, at, item: *item, body });
                 match (*item, contact) {
                     (Item::Order { from, kind, due }, _) => {
-                        self.ticket = Some((*conversation, (kind, due.shifted(self.clock_offset_ms), from)))
+                        self.ticket = Some((*conversation, (kind, due.shifted(self.clock.offset_ms), from)))
                     }
                     (item, Some(contact)) => {
                         let at = self.take_start(contact, item).map_or(at, |start| start.min(at));
@@ -191,7 +190,7 @@ impl Open {
                     Progress::ClosedByTimer => contact.is_closed_by_timer = true,
                     Progress::NoReplyNeeded => contact.needed_no_reply = true,
                     Progress::Scheduled { queue, starts_at } => {
-                        (contact.queue, contact.starts_at) = (queue, Some(starts_at.shifted(self.clock_offset_ms)));
+                        (contact.queue, contact.starts_at) = (queue, Some(starts_at.shifted(self.clock.offset_ms)));
                     }
                     Progress::Updated { queue, .. } if is_scheduled(contact) => contact.queue = queue,
                     _ => return,
@@ -201,7 +200,7 @@ impl Open {
             What::Ended(record) => {
                 let mut record = **record;
                 let optional = [&mut record.requested_at, &mut record.offered_at, &mut record.assigned_at];
-                shift([&mut record.began_at, &mut record.ended_at], optional, self.clock_offset_ms);
+                convert([&mut record.began_at, &mut record.ended_at], optional, |time| self.clock.real(time));
                 let (contact, _) = self.contacts.entry(record.contact).or_default();
                 changed.has_set_clock |= contact.id == record.contact && contact.began_at < record.began_at;
                 contact.end(&record);
@@ -237,6 +236,10 @@ impl Open {
             What::Symbols(names) => changed.labels.extend(names.iter().map(|name| (("symbol", symbol(name)), name.as_str()))),
             What::Queues { heirs, default } => self.follow_queues(|queue| *heirs.get(&queue).unwrap_or(default), changed),
             What::Clock(offset_ms) => self.set_clock(*offset_ms, changed),
+            What::Jump(by) => {
+                self.clock.note(Jump { to: change.at, by: *by });
+                changed.has_jumped = true;
+            }
             What::Left => changed.has_left = true,
             What::Came => {}
         }
@@ -263,27 +266,39 @@ impl Open {
         }
     }
 
-    /// After a correction, what is open moves with the clock, so that it keeps its duration.
+    /// After a correction, the times of what is open move with the clock, unless they were taken while it was right.
     fn set_clock(&mut self, offset_ms: i64, changed: &mut Changed<'_>) {
-        let by = offset_ms - std::mem::replace(&mut self.clock_offset_ms, offset_ms);
+        let before = self.clock;
+        let corrected = Clock { offset_ms, ..before };
+        let by = offset_ms - before.offset_ms;
+        let redate = |time| before.redate(time, corrected);
+        self.clock = corrected;
         changed.has_set_clock |= by != 0;
-        if by.unsigned_abs() < CORRECTION_MS {
+        if by.unsigned_abs() < CORRECTION.0 {
             return;
         }
         for (contact, _) in self.contacts.values_mut().filter(|(contact, _)| contact.ended_at.is_none()) {
-            shift([&mut contact.began_at], [&mut contact.requested_at, &mut contact.offered_at, &mut contact.assigned_at], by);
+            convert(
+                [&mut contact.began_at],
+                [&mut contact.requested_at, &mut contact.offered_at, &mut contact.assigned_at],
+                redate,
+            );
             contact.starts_at = contact.starts_at.map(|start| start.shifted(by));
             changed.contacts.insert(contact.id);
         }
         for stay in self.stays.values_mut() {
-            shift([&mut stay.entered_at], [&mut stay.accepted_at, &mut None, &mut None], by);
+            convert([&mut stay.entered_at], [&mut stay.accepted_at, &mut None, &mut None], redate);
         }
         for segment in self.segments.values_mut().filter(|segment| segment.released_at.is_none()) {
-            shift([&mut segment.offered_at], [&mut segment.accepted_at, &mut segment.active_since, &mut segment.ended_at], by);
+            convert(
+                [&mut segment.offered_at],
+                [&mut segment.accepted_at, &mut segment.active_since, &mut segment.ended_at],
+                redate,
+            );
             changed.segments.insert(segment.id);
         }
         for (seat, agent) in &mut self.agents {
-            agent.since = agent.since.shifted(by);
+            agent.since = redate(agent.since);
             changed.agents.insert(*seat);
         }
     }

@@ -96,7 +96,7 @@ pub(crate) fn project(history: &History, numbers: Range<u64>, defers_indexing: b
 fn steps(stored: u64) -> BTreeMap<String, i32> {
     let (home, node) = (tempfile::tempdir().expect("a temporary directory"), Arc::new(Node::default()));
     let retention = Retention { messages: Some(Millis(11 * GAP_MS)), records: Some(Millis(16 * GAP_MS)), ..Retention::default() };
-    let settings = Settings { schema: None, database: None, retention: [(TENANT, retention)].into() };
+    let settings = Settings { retention: [(TENANT, retention)].into(), ..Settings::default() };
     let history = History::new(settings, home.path().into(), 0, b"secret", node.clone());
     project(&history, 1..stored, false);
     STEPS.take();

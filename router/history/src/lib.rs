@@ -10,17 +10,20 @@
 mod backfill;
 mod calls;
 mod change;
+mod clock;
 mod erasure;
 mod fold;
 #[cfg(test)]
 mod fold_tests;
 #[cfg(test)]
 mod growth_tests;
+mod heartbeat;
 mod inbox;
 mod index;
 #[doc(hidden)]
 pub mod internal;
 mod migrate;
+mod password;
 #[cfg(test)]
 mod peak_tests;
 mod people;
@@ -275,13 +278,15 @@ pub struct Settings {
     pub schema: Option<String>,
     /// A tenant that is not listed keeps everything.
     pub retention: BTreeMap<TenantId, Retention>,
+    password_file: Option<PathBuf>,
 }
 
 impl History {
     /// A history for so many cells, with its files in `dir`. `secret` keys the search index. It connects when it first needs to.
     pub fn new(settings: Settings, dir: PathBuf, cells: usize, secret: &[u8], host: Arc<dyn Host>) -> Self {
         let shared = Shared {
-            pool: Pool::new(settings.database.unwrap_or_else(|| Database::Sqlite(dir.join(FILE))), settings.schema),
+            pool: Pool::new(settings.database.unwrap_or_else(|| Database::Sqlite(dir.join(FILE))), settings.schema)
+                .with_password_file(settings.password_file),
             dir,
             host,
             search_key: blake3::derive_key("tidegate history search index 1", secret),

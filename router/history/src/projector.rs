@@ -10,7 +10,7 @@ use crate::inbox::Inbox;
 use crate::rows::{CONTACT, Contact, conversation_text};
 use crate::shards::{CAME, LEFT, task_of};
 use crate::sql::{Db, params};
-use crate::{Database, Error, PeerCopy, Shared, store};
+use crate::{Database, Error, PeerCopy, Shared, heartbeat, store};
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -66,6 +66,8 @@ pub(crate) struct Projector {
     /// How often the database had been replaced when the cursor was read.
     copies: u64,
     checked: Instant,
+    /// When it last told the database that it runs.
+    last_beat: Option<Instant>,
     /// Changes written in this round.
     written: usize,
     tenants: HashMap<TenantId, Open>,
@@ -83,6 +85,7 @@ impl Projector {
             cursor: None,
             copies: 0,
             checked: Instant::now(),
+            last_beat: None,
             written: 0,
             tenants: HashMap::new(),
         }
@@ -99,6 +102,7 @@ impl Projector {
                 self.cursor = None;
                 done = self.round();
             }
+            done = done.and_then(|()| self.beat(!is_last));
             let (database, was_failing) = (self.shared.pool.database(), self.inbox.set_failing(done.is_err()));
             let is_busy = std::mem::take(&mut self.written) > SMALL && done.is_ok() && matches!(database, Database::Sqlite(_));
             match done {
@@ -119,6 +123,17 @@ impl Projector {
             }
             is_open = self.inbox.pause(if is_busy { LONG_ROUND } else { ROUND });
         }
+    }
+
+    fn beat(&mut self, is_running: bool) -> Result<(), Error> {
+        let is_due = self.last_beat.is_none_or(|last| !is_running || last.elapsed() >= heartbeat::EVERY);
+        let is_writer =
+            self.handle.leads() || (!is_running && self.last_beat.is_some_and(|last| last.elapsed() < 2 * heartbeat::EVERY));
+        if is_due && is_writer && self.cell == CellId(1) && self.shared.is_server() {
+            self.shared.beat(is_running)?;
+            self.last_beat = Some(Instant::now());
+        }
+        Ok(())
     }
 
     fn round(&mut self) -> Result<(), Error> {
@@ -231,6 +246,10 @@ impl Projector {
     pub fn apply(&mut self, db: &mut Db, changes: &[Change]) -> Result<(), Error> {
         let mut by_tenant = BTreeMap::<TenantId, Changed<'_>>::new();
         for change in changes {
+            // A restored shard gives up a tenant whose rows another shard writes by now.
+            if matches!(change.what, What::Left) && store::is_written_elsewhere(db, change.tenant, self.number)? {
+                continue;
+            }
             let open = match self.tenants.entry(change.tenant) {
                 Entry::Occupied(open) => open.into_mut(),
                 Entry::Vacant(place) => {

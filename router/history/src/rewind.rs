@@ -123,6 +123,18 @@ pub fn rewind(dir: &Path, settings: &Settings, shard: ShardId) -> Result<Option<
     Ok(Some(rewound))
 }
 
+/// Cuts the rows of a tenant that runs nowhere back to a log time, and leaves them to the cell that imports it. Blocking.
+///
+/// # Errors
+/// The database cannot be written. A second run goes on.
+pub fn rewind_for_import(history: &crate::History, tenant: TenantId, at: Timestamp) -> Result<(), Error> {
+    let pool = &history.shared.pool;
+    let real_time = "SELECT ?2 + behind_ms - ahead_ms FROM clock WHERE tenant = ?1";
+    let until = pool.read(|db| db.int(real_time, params![tenant.0, at]))?.map_or(at, Timestamp);
+    rewind_tenant(pool, tenant, until)?;
+    pool.write(CellId(1), |db| db.run("DELETE FROM progress WHERE tenant = ?1 AND task = 'writer'", params![tenant.0]))
+}
+
 fn rewind_tenant(pool: &Pool, tenant: TenantId, until: Timestamp) -> Result<(), Error> {
     // An ended contact still gains a wrap-up, a survey's answers and its customer's return. Open ones come second: the first pass adds to them.
     let ended = "SELECT ended_ms, id FROM contact WHERE tenant = ?1 AND (ended_ms, id) > (?2, ?3) ORDER BY ended_ms, id LIMIT ?4";

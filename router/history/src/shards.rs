@@ -86,3 +86,8 @@ impl Shared {
         Ok(())
     }
 }
+
+/// Whether the history has stopped because its database is ahead of the log, or belongs to another.
+pub fn is_foreign(history: &History) -> bool {
+    history.shared.is_foreign.load(Ordering::Acquire)
+}

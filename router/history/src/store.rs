@@ -1,5 +1,6 @@
 //! Loads a tenant's open rows, and writes what a batch has changed.
 
+use crate::clock::Jump;
 use crate::fold::{Agent, Changed, Open};
 use crate::index::OPEN_DELAY;
 use crate::rows::{
@@ -17,6 +18,8 @@ use tidegate_outcomes::WEEK;
 
 /// The task in `progress` whose id is the cell that writes a tenant's rows; 0 between two cells.
 const WRITER: &str = "writer";
+/// The task in `progress` that holds the clock's [`Jump`].
+const JUMP: &str = "jump";
 
 pub(crate) fn progress(db: &mut Db, tenant: TenantId, task: &str) -> Result<(Timestamp, u64), Error> {
     let sql = "SELECT at_ms, id FROM progress WHERE tenant = ?1 AND task = ?2";
@@ -53,7 +56,9 @@ pub(crate) fn load(db: &mut Db, tenant: TenantId, cell: CellId) -> Result<Open, 
     let sql = format!("SELECT {} FROM stay WHERE tenant = ?1 AND ended_ms IS NULL", Stay::COLUMNS);
     open.stays = db.all(&sql, params![tenant.0], Stay::read)?.into_iter().map(|stay| (stay.contact, stay)).collect();
     let offset = |row: &dyn crate::sql::Row| Timestamp(row.int(1)).offset_from(Timestamp(row.int(0)));
-    open.clock_offset_ms =
+    let (to, by_ms) = progress(db, tenant, JUMP)?;
+    open.clock.jump = Jump { to, by: Millis(by_ms) };
+    open.clock.offset_ms =
         db.all("SELECT ahead_ms, behind_ms FROM clock WHERE tenant = ?1", params![tenant.0], offset)?.pop().unwrap_or(0);
     Ok(open)
 }
@@ -72,8 +77,11 @@ fn json(value: &impl serde::Serialize) -> String {
 }
 
 pub(crate) fn write(shared: &Shared, db: &mut Db, tenant: TenantId, open: &Open, changed: &Changed<'_>) -> Result<(), Error> {
+    if changed.has_jumped {
+        set_progress(db, tenant, JUMP, (open.clock.jump.to, open.clock.jump.by.0))?;
+    }
     if changed.has_set_clock {
-        let [ahead, behind] = [open.clock_offset_ms.min(0), open.clock_offset_ms.max(0)].map(i64::unsigned_abs);
+        let [ahead, behind] = [open.clock.offset_ms.min(0), open.clock.offset_ms.max(0)].map(i64::unsigned_abs);
         let sql = "INSERT INTO clock VALUES (?1, ?2, ?3) ON CONFLICT (tenant) DO UPDATE SET ahead_ms = ?2, behind_ms = ?3";
         db.run(sql, params![tenant.0, ahead, behind])?;
     }

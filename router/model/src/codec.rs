@@ -161,6 +161,7 @@ mod kind {
     pub const CAMPAIGN: u8 = 74;
     pub const CUSTOMER: u8 = 75;
     pub const ERASE_AGENT: u8 = 76;
+    pub const SKIP_IDS: u8 = 77;
     // Customers' acts go on here.
     pub const CALL: u8 = 80;
     pub const RECORDING: u8 = 81;
@@ -422,6 +423,10 @@ pub fn encode(out: &mut Vec<u8>, tenant: TenantId, input: &Input<'_>) {
             Admin::Version(version) => w.head(tenant, kind::VERSION, 0, 0, 0, u64::from(*version)),
             Admin::PeakPlan { name, lasts } => w.head(tenant, kind::PEAK_PLAN, 0, u128::from(name.0), 0, lasts.0),
             Admin::Clock { offset_ms } => w.head(tenant, kind::CLOCK, 0, 0, 0, *offset_ms as u64),
+            Admin::SkipIds { contacts } => {
+                w.head(tenant, kind::SKIP_IDS, 0, 0, 0, 0);
+                w.u32(*contacts);
+            }
             Admin::Delete => w.head(tenant, kind::DELETE, 0, 0, 0, 0),
             Admin::CloseAccount { account } => w.head(tenant, kind::CLOSE_ACCOUNT, 0, 0, 0, u64::from(account.0)),
             Admin::Campaign(crate::input::CampaignChange { campaign, act }) => {
@@ -604,6 +609,7 @@ pub fn decode(bytes: &[u8]) -> Result<Entry<'_>, CodecError> {
         kind::PEAK_PLAN => Input::Admin(Admin::PeakPlan { name: ReasonName(narrow(key)?), lasts: Millis(argument) }),
         kind::CLOCK => Input::Admin(Admin::Clock { offset_ms: argument as i64 }),
         kind::DELETE => Input::Admin(Admin::Delete),
+        kind::SKIP_IDS => Input::Admin(Admin::SkipIds { contacts: r.u32()? }),
         kind::CLOSE_ACCOUNT => {
             let account = u32::try_from(argument).map_err(|_| CodecError::Field { offset: 56 })?;
             Input::Admin(Admin::CloseAccount { account: AccountId(account) })

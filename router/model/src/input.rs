@@ -609,6 +609,11 @@ pub enum Admin<'a> {
         /// How many agents were removed from it before them.
         removals: u32,
     },
+    /// Leaves out ids that a restored log may have given out since its backup. It comes before the timers that are due.
+    SkipIds {
+        /// How many contact ids. Offers and effects skip a multiple of it.
+        contacts: u32,
+    },
 }
 
 /// An input with its tenant: what a producer hands to the cell.

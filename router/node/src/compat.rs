@@ -41,7 +41,20 @@ pub struct NodeConfig {
 impl From<NodeConfig> for NodeBuilder {
     fn from(config: NodeConfig) -> Self {
         let NodeConfig { name, cell, live, tenants, push, policy_texts, events, webhooks, traces, keys } = config;
-        Self { name, cell: cell.into(), live, tenants, push, policy_texts, events, webhooks, traces, keys, withhold: None }
+        Self {
+            name,
+            cell: cell.into(),
+            live,
+            tenants,
+            push,
+            policy_texts,
+            events,
+            webhooks,
+            traces,
+            keys,
+            withhold: None,
+            event_jumps: None,
+        }
     }
 }
 

@@ -27,9 +27,10 @@ pub use tidegate_webhook as webhook;
 pub mod internal {
     pub use crate::commit::{commit, set_commit};
     pub use crate::node::archive::{ReadRights, Reader};
-    pub use crate::node::blocking::block_with;
+    pub use crate::node::blocking::{block_with, is_any_blocked};
     pub use crate::node::builder::NodeBuilder;
     pub use crate::node::erase::{erase_conversation, tickets_in};
+    pub use crate::node::event_ids::EventJump;
     pub use crate::node::lifecycle::{recheck_connections, refuse_inactive_with};
     pub use crate::node::removal::{delete_state, remove_stored};
     pub use crate::node::seat_views::{separate_holders_with, watch_with_lists};

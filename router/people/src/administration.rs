@@ -26,15 +26,19 @@ pub struct Administration {
     issuer: OnceLock<Issuer>,
     pub(crate) mailer: OnceLock<Arc<dyn Mailer>>,
     pub(crate) shards: OnceLock<Arc<dyn Shards>>,
+    signing_keys: OnceLock<SigningKeys>,
     edits: Mutex<HashMap<TenantId, Arc<tokio::sync::Mutex<()>>>>,
 }
+
+/// The keys that are accepted now. The first one signs.
+type SigningKeys = Box<dyn Fn() -> Vec<[u8; 32]> + Send + Sync>;
 
 /// The documents, and what signs in the users among them.
 pub(crate) struct Store {
     pub(crate) documents: Arc<Documents>,
     pub(crate) records: RecordStore,
     rules: Mutex<SignInRules>,
-    /// Behind the secrets of authenticator apps, a cluster's first invitation, and the customer directory's hashes.
+    /// Behind the secrets of authenticator apps, and the customer directory's hashes.
     pub(crate) key: [u8; 32],
     pub(crate) hasher: Hasher,
     /// The hash and expiry of the first administrator's invitation.
@@ -107,6 +111,7 @@ impl Administration {
             issuer: OnceLock::new(),
             mailer: OnceLock::new(),
             shards: OnceLock::new(),
+            signing_keys: OnceLock::new(),
             edits: Mutex::default(),
         }
     }
@@ -126,6 +131,16 @@ impl Administration {
             hasher: Hasher::default(),
             first_invitation: Mutex::default(),
         });
+    }
+
+    /// Signs switch tokens and the first invitation with these keys, and no longer with that of the documents. Only the first call
+    /// counts.
+    pub fn attach_signing_keys(&self, keys: SigningKeys) {
+        self.signing_keys.get_or_init(|| keys);
+    }
+
+    pub(crate) fn signing_keys(&self, store: &Store) -> Vec<[u8; 32]> {
+        self.signing_keys.get().map_or_else(|| vec![store.key], |keys| keys())
     }
 
     /// Makes sessions with these tokens. Only the first call counts.

@@ -23,7 +23,7 @@ impl Document for SpentCodes {
     const COUNT_MAX: usize = 1;
 }
 
-/// A signed code, and its expiry. `key` is the one that the node's users are attached with.
+/// A signed code, and its expiry. `key` is the one that the node signs with.
 pub fn first_administrator_code(key: &[u8; 32], now_ms: u64) -> (String, u64) {
     let until_ms = now_ms + INVITATION_LIFE_MS;
     (signed_code(key, until_ms), until_ms)
@@ -56,7 +56,7 @@ impl Administration {
     /// code of this method. In a cluster every node accepts it.
     pub fn invite_first_administrator(&self) -> Option<String> {
         let store = self.store().ok().filter(|_| !self.has_administrator())?;
-        let (signed, until_ms) = first_administrator_code(&store.key, store.documents.now_ms());
+        let (signed, until_ms) = first_administrator_code(self.signing_keys(store).first()?, store.documents.now_ms());
         let code = if self.cells.first().cluster().is_some() { signed } else { new_code("").ok()? };
         *store.first_invitation.lock() = Some((hash_of(&code), until_ms));
         Some(code)
@@ -67,7 +67,8 @@ impl Administration {
         let Ok(store) = self.store() else { return false };
         let in_memory = store.first_invitation.lock().clone().filter(|(hash, _)| *hash == hash_of(code));
         let spent_ms = store.documents.get::<SpentCodes>(NODE, "").map_or(0, |spent| spent.until_ms);
-        let signed = signed_until_ms(&store.key, code).filter(|until_ms| spent_ms < *until_ms);
+        let signed =
+            self.signing_keys(store).iter().find_map(|key| signed_until_ms(key, code)).filter(|until_ms| spent_ms < *until_ms);
         let until_ms = in_memory.map(|(_, until_ms)| until_ms).or(signed);
         until_ms.is_some_and(|until_ms| store.documents.now_ms() < until_ms) && !self.has_administrator()
     }

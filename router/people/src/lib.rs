@@ -81,6 +81,11 @@ pub mod internal {
         provider.replace_map(map);
     }
 
+    /// Has a provider sign its states with the first of these secrets and accept all of them, whatever they are at the time.
+    pub fn sign_states_with(provider: &crate::oidc::Provider, secrets: std::sync::Arc<dyn Fn() -> Vec<Vec<u8>> + Send + Sync>) {
+        provider.follow_secrets(secrets);
+    }
+
     /// Counts a request for a password reset against its limits.
     pub fn admit_reset(rates: &crate::rates::Rates, name: &str, address: Option<std::net::IpAddr>) -> Result<(), Error> {
         rates.reset(name, address)

@@ -246,6 +246,10 @@ impl Provider {
         self
     }
 
+    pub(crate) fn follow_secrets(&self, secrets: state::Secrets) {
+        self.states.secrets.get_or_init(|| secrets);
+    }
+
     /// Begins a sign-in that ends at `back`.
     ///
     /// # Errors

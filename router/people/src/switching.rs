@@ -106,12 +106,12 @@ impl Administration {
     /// It lasts as long as a session that is not renewed. None on a node without users.
     pub(crate) fn switch_token(&self, proof: &Proof) -> Option<String> {
         let store = self.store().ok()?;
-        sign(&store.key, proof, store.documents.now_ms() + store.rules().session_s * 1_000)
+        sign(self.signing_keys(store).first()?, proof, store.documents.now_ms() + store.rules().session_s * 1_000)
     }
 
     pub(crate) fn proof_in(&self, switch_token: &str) -> Option<Proof> {
         let store = self.store().ok()?;
-        verify(&store.key, switch_token, store.documents.now_ms())
+        self.signing_keys(store).iter().find_map(|key| verify(key, switch_token, store.documents.now_ms()))
     }
 
     /// All that a proof stands for now, the default first.

@@ -94,6 +94,21 @@ pub struct Timing {
     pub snapshot_piece: Duration,
 }
 
+impl Timing {
+    /// The times for voters that are `round_trip` apart: the least multiple of these in which an election has room for two round
+    /// trips. The heartbeat keeps its pace.
+    pub(crate) fn at(self, round_trip: Duration) -> Self {
+        let times = (round_trip * 2).as_micros().div_ceil(self.election_min.as_micros()).max(1) as u32;
+        Self {
+            heartbeat: self.heartbeat,
+            election_min: self.election_min * times,
+            election_max: self.election_max * times,
+            append: self.append * times,
+            snapshot_piece: self.snapshot_piece * times,
+        }
+    }
+}
+
 impl Default for Timing {
     fn default() -> Self {
         let ms = Duration::from_millis;

@@ -83,6 +83,7 @@ mod feed;
 mod files;
 pub mod formats;
 mod group;
+mod import;
 mod log;
 mod node;
 #[cfg(feature = "plant")]
@@ -96,6 +97,14 @@ mod signal;
 mod snapshot;
 mod status;
 mod stopped;
+
+/// Shared with Tidegate's other crates, and not part of the interface.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::import::Import;
+    pub use crate::node::set_round_trip;
+    pub use crate::refound::refound_as;
+}
 
 pub use config::{Config, Limits, Retain, Timing};
 pub use feed::{Event, Feed, FeedError, Index, Part, Record};

@@ -40,6 +40,7 @@ trait Site: Send + Sync + 'static {
     fn give_up(&self, cell: CellId) -> BoxFuture<Result<(), StartError>>;
     fn answer(&self, from: NodeId, request: Request) -> BoxFuture<Result<Vec<u8>, Refused>>;
     fn close(&self) -> BoxFuture<Result<(), CloseError>>;
+    fn set_round_trip(&self, round_trip: Duration);
 }
 
 /// What opening a node found.
@@ -246,7 +247,8 @@ impl Node {
         damage: Vec<Damage>,
     ) -> (Self, Opened) {
         let opened = Opened { cells: store.cells(), records, damage };
-        let desktop = Arc::new(Desktop { config, wire, store, hands, beats: Beats::default(), lives: AtomicU64::new(0) });
+        let timing = Mutex::new(config.timing);
+        let desktop = Arc::new(Desktop { config, timing, wire, store, hands, beats: Beats::default(), lives: AtomicU64::new(0) });
         raft::detach::<R>(raft::keep::<R>(Arc::downgrade(&desktop)));
         let replicas = Arc::<Replicas<R>>::default();
         raft::detach::<R>(raft::beat::<R>(Arc::downgrade(&replicas), desktop.config.timing.heartbeat));
@@ -305,6 +307,15 @@ impl Node {
     pub fn close(&self) -> BoxFuture<Result<(), CloseError>> {
         self.site.close()
     }
+}
+
+/// Makes the node's election times and deadlines fit voters that are so far apart. A replica whose times change restarts its engine,
+/// which ends its term if it leads.
+///
+/// A voter then promises longer leases. After a restart, set the longest value that was in force during the last lease, before any
+/// replica is started.
+pub fn set_round_trip(node: &Node, round_trip: Duration) {
+    node.site.set_round_trip(round_trip);
 }
 
 impl Service for Node {
@@ -434,6 +445,13 @@ impl<R: Runtime> Site for Here<R> {
                 None => Err(Refused::Unknown),
             }
         })
+    }
+
+    fn set_round_trip(&self, round_trip: Duration) {
+        let timing = self.desktop.config.timing.at(round_trip);
+        if std::mem::replace(&mut *lock(&self.desktop.timing), timing) != timing {
+            lock(&self.replicas).values().flatten().for_each(|replica| replica.nudge.raise());
+        }
     }
 
     fn close(&self) -> BoxFuture<Result<(), CloseError>> {

@@ -52,12 +52,20 @@ pub enum RefoundError {
 /// # Errors
 /// [`RefoundError`].
 pub fn refound<D: Disk>(disk: D, entropy: u64) -> Result<NodeId, RefoundError> {
+    refound_as(disk, None, entropy)
+}
+
+/// As [`refound`]. With `heir`, the log belongs to that node from now on.
+///
+/// # Errors
+/// [`RefoundError`].
+pub fn refound_as<D: Disk>(disk: D, heir: Option<NodeId>, entropy: u64) -> Result<NodeId, RefoundError> {
     // The replay reads everything.
     let (journal, recovery) = Journal::open(disk, Options { verify: Verify::Tail, ..Options::default() })?;
     let mut replayed = replay(&journal, &recovery.holes)?;
-    let Some(node) = replayed.node else { return Err(RefoundError::Other) };
+    let node = heir.unwrap_or(replayed.node.ok_or(RefoundError::Other)?);
     let mut random = tidegate_journal::rng::SplitMix64::new(entropy);
-    let mut written = Vec::new();
+    let mut written = Vec::from_iter(heir.map(|heir| (heads(CellId::NONE), Head::Node(heir))));
     for (cell, found) in &replayed.cells {
         let state = &found.state;
         let reign = found.reigns.last().map(|(_, reign)| *reign).or(state.base.map(|base| base.reign));

@@ -12,7 +12,7 @@ use tidegate_rig::runtime::{Life, Rig};
 const NODES: u64 = 3;
 const CELLS: u32 = 16;
 
-fn open(net: &Net, number: u64) -> Node {
+pub(crate) fn open(net: &Net, number: u64) -> Node {
     let sync = |_: usize| Duration::from_micros(100);
     let mut config = Config::new(NodeId(number), number);
     // Disks in memory are written whole.

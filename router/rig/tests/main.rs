@@ -1,4 +1,5 @@
 //! Integration tests of the replication test harness, built as one binary.
 
 mod cells;
+mod distance;
 mod rig;

@@ -28,7 +28,9 @@ pub mod internal {
     pub use crate::blobs::store::bucket::{delete_object, objects_to_delete, offload_blob};
     pub use crate::blobs::store::drafts::{discard_drafts, drafts};
     pub use crate::events::store::remove_events;
+    pub use crate::keys::copies::KeyFiles;
     pub use crate::keys::expiry::keys_after;
+    pub use crate::keys::growth::share_keys;
     pub use crate::keys::records::{
         Opened, customer_of, erase_alone, is_record_key, open_record, record_key, seal_in_conversation, seal_record,
     };

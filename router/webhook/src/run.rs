@@ -33,6 +33,10 @@ const UNSURE_MS: u64 = 50;
 pub trait EventSource: Send + Sync {
     /// The oldest retained event and the newest.
     fn range(&self, tenant: TenantId) -> Option<(EventNo, EventNo)>;
+    /// An event's place in the log, which differs from its id after a restore.
+    fn entry_of(&self, _: TenantId, id: EventNo) -> EventNo {
+        id
+    }
     /// What wakes a reader of the tenant's events.
     fn signal(&self, tenant: TenantId) -> Option<Box<dyn Signal>>;
     /// The next events, and the cursor after them.
@@ -430,6 +434,8 @@ impl Webhooks {
     fn view_of(&self, hook: &Hook) -> HookView {
         let tenant = hook.state.lock().subscription.tenant;
         let newest = self.inner.node.range(tenant).map_or(EventNo::START, |(_, newest)| newest);
+        let read = hook.state.lock().read;
+        let [newest, read] = [newest, read].map(|id| self.inner.node.entry_of(tenant, id));
         let state = hook.state.lock();
         let (pending, in_flight) = state.plan.load();
         HookView {
@@ -444,7 +450,7 @@ impl Webhooks {
             is_broken: state.plan.is_broken(),
             last_failure: state.last_failure.clone(),
             // Of whoever has not read up to the last move: at least so many.
-            lag_entries: newest.seq.0.saturating_sub(state.read.seq.0).min(newest.parted().1.seq.0),
+            lag_entries: newest.seq.0.saturating_sub(read.seq.0).min(newest.parted().1.seq.0),
             oldest: state.plan.oldest(),
         }
     }

@@ -177,21 +177,32 @@ impl Conn {
 
     /// Asks the peer and waits for the answer, at most so long.
     pub async fn ask(&self, request: Request, deadline: Duration) -> Result<Vec<u8>, WireError> {
-        let (bytes, limit) = (request.body.len(), self.hello.body_max_bytes as usize);
+        self.ask_service(request.service as u8, request.cell, request.body, deadline).await
+    }
+
+    /// The same, by the service's number.
+    pub(crate) async fn ask_service(
+        &self,
+        service: u8,
+        cell: CellId,
+        body: Vec<u8>,
+        deadline: Duration,
+    ) -> Result<Vec<u8>, WireError> {
+        let (bytes, limit) = (body.len(), self.hello.body_max_bytes as usize);
         if bytes > limit {
             return Err(WireError::TooLong { bytes, limit });
         }
         let (sender, answer) = oneshot::channel();
         let number = self.register(sender)?;
-        let _waiting = Waiting { conn: self, number, cell: request.cell };
+        let _waiting = Waiting { conn: self, number, cell };
         let ask = Ask {
             number,
-            service: request.service as u32,
-            cell: request.cell.0,
+            service: service.into(),
+            cell: cell.0,
             deadline_ms: u64::try_from(deadline.as_millis()).unwrap_or(u64::MAX),
-            body: request.body.into(),
+            body: body.into(),
         };
-        match self.outbox(request.cell).push(Frame::Ask(ask), bytes + HEAD_BYTES) {
+        match self.outbox(cell).push(Frame::Ask(ask), bytes + HEAD_BYTES) {
             Ok(()) => {}
             Err(Unsent::Full) => return Err(WireError::Refused(Refused::Busy)),
             Err(Unsent::Closed) => return Err(WireError::Unreachable),

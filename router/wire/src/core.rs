@@ -6,6 +6,7 @@
 use crate::config::{Config, Limits, Pace};
 use crate::links::LinkHost;
 use crate::node::Listener;
+use crate::notice::NOTICE;
 use crate::parting::{Cause, Fault, Faults, Parting};
 use crate::peer::Peer;
 use crate::streams::Stream;
@@ -30,6 +31,8 @@ pub(crate) struct Core {
     pub tally: Tally,
     /// What a probe is told.
     pub description: RwLock<Vec<u8>>,
+    /// What a peer reads when it asks for [`NOTICE`].
+    pub notice: RwLock<Option<Arc<dyn Service>>>,
     started: Instant,
     peers: Mutex<BTreeMap<NodeId, Arc<Peer>>>,
     services: RwLock<BTreeMap<ServiceId, Arc<dyn Service>>>,
@@ -65,6 +68,7 @@ impl Core {
             link_host: RwLock::default(),
             stream_host: RwLock::default(),
             description: RwLock::default(),
+            notice: RwLock::default(),
             floors: Mutex::default(),
             faults: Mutex::default(),
             leaving: AtomicBool::new(false),
@@ -115,6 +119,9 @@ impl Core {
     }
 
     pub fn service(&self, number: u8) -> Option<(ServiceId, Arc<dyn Service>)> {
+        if number == NOTICE {
+            return read(&self.notice).map(|notice| (ServiceId::Control, notice));
+        }
         let id = ServiceId::from_number(number)?;
         self.services.read().unwrap_or_else(PoisonError::into_inner).get(&id).map(|service| (id, service.clone()))
     }

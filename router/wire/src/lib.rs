@@ -22,6 +22,7 @@ pub mod keys;
 pub mod link;
 mod links;
 mod node;
+mod notice;
 mod outbox;
 pub mod parting;
 mod peer;
@@ -44,6 +45,7 @@ pub use view::{PeerView, Standing};
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::notice::{publish_notice, read_notice};
     pub use crate::probe::{Probed, probe};
     pub use crate::streams::describe_to_probes;
     pub use crate::streams::{ConnectionId, Stream, connection_to, host_streams, open_stream};

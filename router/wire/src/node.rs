@@ -94,6 +94,7 @@ impl NodeWire {
     pub fn start(config: Config, address: SocketAddr) -> Result<Self, StartError> {
         let fault = |source| StartError::Port { address, source };
         let socket = std::net::UdpSocket::bind(address).map_err(fault)?;
+        enlarge_buffers(&socket);
         let socket = TokioRuntime.wrap_udp_socket(socket).map_err(fault)?;
         Self::start_on(config, EndpointConfig::default(), socket)
     }
@@ -353,6 +354,17 @@ impl Farewell {
         if std::thread::Builder::new().name("farewell".into()).spawn(speak).is_ok() {
             let _ = wait.recv_timeout(FAREWELL);
         }
+    }
+}
+
+/// All peers share one socket, and the usual 208 kB overflow when several of them send files.
+const SOCKET_BUFFER_BYTES: usize = 4 << 20;
+
+/// Linux silently grants at most `net.core.rmem_max` and `net.core.wmem_max`. Other systems refuse a size above their limit.
+fn enlarge_buffers(socket: &std::net::UdpSocket) {
+    let socket = socket2::SockRef::from(socket);
+    if let Err(error) = socket.set_recv_buffer_size(SOCKET_BUFFER_BYTES).and(socket.set_send_buffer_size(SOCKET_BUFFER_BYTES)) {
+        tracing::warn!(%error, "the cluster port keeps the system's default buffer sizes");
     }
 }
 

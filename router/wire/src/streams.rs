@@ -27,7 +27,7 @@ pub type Stream = Join<RecvStream, SendStream>;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ConnectionId(usize);
 
-fn current(core: &Core, peer: NodeId) -> Result<Arc<Conn>, WireError> {
+pub(crate) fn current(core: &Core, peer: NodeId) -> Result<Arc<Conn>, WireError> {
     if core.is_leaving() {
         return Err(WireError::Closed);
     }

@@ -11,6 +11,7 @@ use tidegate_answers::internal::form::Forms;
 use tidegate_channels::provider::media::whole;
 use tidegate_model::file::{Blobs, FileHash};
 use tidegate_model::input::{Inbound, InboundAct};
+use tidegate_model::internal::unavailable;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{BoxFuture, Ingress as _, PortError, TranscriptItem};
 use tidegate_model::{ConversationId, CustomerId, EventId, SeatId, TenantId};
@@ -50,7 +51,7 @@ pub(super) async fn log_note(
     note: &Note,
 ) -> Result<Option<Outcome>, PortError> {
     if let Some(after) = note.based_on.checked_sub(1) {
-        let items = cells.transcript(tenant, conversation, after, 1).await?;
+        let items = unavailable::whole(cells.transcript(tenant, conversation, after, 1).await?)?;
         if items.first().is_some_and(TranscriptItem::is_erased) {
             return Ok(None);
         }

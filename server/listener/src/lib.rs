@@ -20,7 +20,7 @@ pub mod internal {
     pub use crate::catch_up::after_catching_up;
     pub use crate::cells::{join_cells, open_keys, start_cell};
     pub use crate::forwarding::{Directory, Forwarder, Location, Name};
-    pub use crate::listener::{Admission, Screen, bind, screen_with_cells, serve, serve_with};
+    pub use crate::listener::{Admission, Screen, announce_drain, bind, screen_with_cells, serve, serve_with};
     pub use crate::listener::{is_tls, open_file_limit, public_url, raise_open_file_limit, reload, reserved_files};
-    pub use crate::settings::{HttpSettings, network, read_tls, trusted_networks};
+    pub use crate::settings::{HttpSettings, drain_delay_s, network, read_tls, trusted_networks};
 }

@@ -34,6 +34,10 @@ pub struct HttpSettings {
     pub trusted_proxies: Vec<String>,
     /// Where people reach this node, as `https://HOST[:PORT][/PATH]`. The links that it prints start with this.
     pub public_url: Option<String>,
+    /// How long a stopping node answers `/readyz` with 503 and still serves requests, in seconds: 0 to 600. Unset, that is 5 seconds
+    /// if a load balancer polls `/readyz`, and 0 otherwise.
+    #[schemars(range(min = 0, max = 600))]
+    drain_delay_s: Option<u64>,
 }
 
 impl Default for HttpSettings {
@@ -47,6 +51,7 @@ impl Default for HttpSettings {
             key_file: None,
             trusted_proxies: Vec::new(),
             public_url: None,
+            drain_delay_s: None,
         }
     }
 }
@@ -59,6 +64,11 @@ pub fn read_tls(settings: &HttpSettings) -> Result<Option<Arc<ServerConfig>>, St
     let mismatch = rustls::Error::from(InconsistentKeys::KeyMismatch).to_string();
     tidegate_http::tls::server(settings.certificate_file.as_deref(), settings.key_file.as_deref())
         .map_err(|error| error.replace(&mismatch, "the key does not belong to the certificate"))
+}
+
+/// `drain_delay_s`, if it is set.
+pub fn drain_delay_s(settings: &HttpSettings) -> Option<u64> {
+    settings.drain_delay_s
 }
 
 /// The networks of the trusted proxies.

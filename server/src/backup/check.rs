@@ -21,6 +21,10 @@ pub(super) struct Checked {
     pub entries: Option<Span>,
     /// Whether the log holds what is behind the newest snapshot.
     pub goes_on: bool,
+    /// Of a cluster node: how many entries each cell's log has, committed or not.
+    pub lengths: BTreeMap<CellId, u64>,
+    /// Of a cluster node: the time of its newest committed entry, if it has any.
+    pub newest_at: Option<Timestamp>,
 }
 
 /// Reads every record of the logs in a copied directory, and every snapshot.
@@ -36,7 +40,8 @@ pub(super) fn check(data: &Path) -> anyhow::Result<Checked> {
     let newest = newest_snapshot(&log)?;
     let span = recovery.groups.get(&GROUP);
     let entries = span.map(|span| Span { first: span.first_index, last: span.last_index });
-    Ok(Checked { node: None, entries, goes_on: recovery.first.segment <= 1 || newest >= recovery.first })
+    let goes_on = recovery.first.segment <= 1 || newest >= recovery.first;
+    Ok(Checked { node: None, entries, goes_on, lengths: BTreeMap::new(), newest_at: None })
 }
 
 fn whole(dir: &Path, what: &str) -> anyhow::Result<Recovery> {
@@ -70,11 +75,15 @@ fn newest_snapshot(log: &Path) -> anyhow::Result<Position> {
 fn among_others(data: &Path, log: &Path) -> anyhow::Result<Checked> {
     let stopped = Stopped::open(RealDisk::beside(log)?).context("the log of a cluster node")?;
     let Some(stopped) = stopped else { bail!("{} is not the log of a cluster node", log.display()) };
-    let mut checked = Checked { node: Some(stopped.node().0), entries: None, goes_on: true };
+    let mut checked =
+        Checked { node: Some(stopped.node().0), entries: None, goes_on: true, lengths: BTreeMap::new(), newest_at: None };
     for cell in stopped.cells() {
         let told = stopped.read(cell, |record| {
-            for (seq, _) in record.parts.iter().filter_map(|part| codec::stamped(&part.bytes)).filter(|_| cell == data_dir::FIRST) {
-                checked.entries.get_or_insert(Span { first: seq.0, last: seq.0 }).last = seq.0;
+            for (seq, at) in record.parts.iter().filter_map(|part| codec::stamped(&part.bytes)) {
+                checked.newest_at = checked.newest_at.max(Some(at));
+                if cell == data_dir::FIRST {
+                    checked.entries.get_or_insert(Span { first: seq.0, last: seq.0 }).last = seq.0;
+                }
             }
             Ok(())
         });
@@ -82,6 +91,7 @@ fn among_others(data: &Path, log: &Path) -> anyhow::Result<Checked> {
         if let Some(what) = told.hurt {
             bail!("this node lost data ({what}) and is being repaired: back up another node");
         }
+        checked.lengths.insert(cell, told.committed.0 + told.in_doubt);
         // A cell without a snapshot has nothing to be copied there.
         let snapshots = log_of(&data_dir::of(data, cell)).1;
         let newest = if snapshots.is_dir() { newest_snapshot(&snapshots)?.to_bits() } else { 0 };
@@ -90,21 +100,42 @@ fn among_others(data: &Path, log: &Path) -> anyhow::Result<Checked> {
     Ok(checked)
 }
 
-/// Each cell's last committed entry in a cluster node's directory; with no time if only a snapshot has it.
+/// Each cell's last committed entry in a data directory, with its time.
 pub(super) fn log_ends(data: &Path) -> anyhow::Result<BTreeMap<CellId, (Seq, Timestamp)>> {
-    let stopped = Stopped::open(RealDisk::beside(log_of(data).1)?)?.context("this is not the log of a cluster node")?;
+    let (_, log) = log_of(data);
+    if log == data {
+        let options = Options { on_damage: OnDamage::ReadOnly, verify: Verify::Tail, ..Options::default() };
+        let (journal, _) = Journal::open(RealDisk::beside(data)?, options)?;
+        let mut end = snapshot_end(data)?;
+        let mut scan = journal.scan(Position::START);
+        while let Some(step) = scan.step()? {
+            if let tidegate_journal::ScanStep::Entry(entry) = step {
+                end = codec::stamped(entry.payload).into_iter().fold(end, Ord::max);
+            }
+        }
+        return Ok(BTreeMap::from([(data_dir::FIRST, end)]));
+    }
+    let stopped = Stopped::open(RealDisk::beside(log)?)?.context("this is not the log of a cluster node")?;
     let end_of = |cell: CellId| -> anyhow::Result<_> {
-        let mut end = (Seq(0), Timestamp(0));
+        let mut end = snapshot_end(&log_of(&data_dir::of(data, cell)).1)?;
         stopped.read(cell, |record| {
             end = record.parts.iter().filter_map(|part| codec::stamped(&part.bytes)).fold(end, Ord::max);
             Ok(())
         })?;
-        let snapshots = log_of(&data_dir::of(data, cell)).1;
-        if snapshots.is_dir() {
-            let ids = SnapshotStore::new(RealDisk::beside(&snapshots)?).list().context("snapshots")?;
-            end.0 = ids.iter().map(|id| Seq(id.sequence)).fold(end.0, Seq::max);
-        }
         Ok((cell, end))
     };
     stopped.cells().map(end_of).collect()
+}
+
+/// The last entry of the newest snapshot in a directory whose beginning can be read.
+fn snapshot_end(dir: &Path) -> anyhow::Result<(Seq, Timestamp)> {
+    if !dir.is_dir() {
+        return Ok(Default::default());
+    }
+    let store = SnapshotStore::new(RealDisk::beside(dir)?);
+    let end = |id: tidegate_journal::SnapshotId| {
+        let (_, at) = tidegate_router::internal::restore::snapshot_time(store.read(&id).ok()?.next_block().ok()??).ok()?;
+        Some((Seq(id.sequence), at))
+    };
+    Ok(store.list().context("snapshots")?.into_iter().filter_map(end).max().unwrap_or_default())
 }

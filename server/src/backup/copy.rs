@@ -1,6 +1,6 @@
 //! Out of a data directory, in the order that makes the copy consistent (see [`super`]).
 
-use super::check::check;
+use super::check::{Checked, check};
 use super::manifest::{Holds, Link, Manifest, Stored};
 use super::taken::{create, pour, settled};
 use super::{DATA, EVENTS, KEYS, is_log, is_passing, log_of, of_each_cell, paged, removals, top};
@@ -11,8 +11,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
 use tidegate_history::DIRECTORY as HISTORY;
 use tidegate_journal::{RealDisk, SnapshotStore, Standing};
+use tidegate_model::CellId;
 use tidegate_router::documents::DIRECTORY as DOCUMENTS;
 use tidegate_router::internal::records::{RECORD_FILE, RECORD_LOG, copy_record_file, copy_selected};
 
@@ -25,18 +27,55 @@ const LINES: [&str; 2] = [".ndjson", ".jsonl"];
 /// How often the log may let go of a part that is just being copied.
 const TRIES: usize = 5;
 
-/// Copies a data directory into a backup that is not there yet, and says in its manifest what is in it.
+/// What is known of how current a cluster node is.
+pub(super) enum Currency<'a> {
+    /// The other nodes may have gone on without it.
+    Unknown,
+    /// It had caught up after the copy's begin, with so many committed entries in each cell.
+    CaughtUp(&'a [(CellId, u64)]),
+}
+
+/// Copies a data directory into a backup that is not there yet, and says in its manifest what is in it. The copy of a cluster node is
+/// dated by its newest entry.
 pub fn copy(dir: &Path, backup: &Path, holds: Holds, began_ms: u64, bar: &ProgressBar) -> anyhow::Result<Manifest> {
+    copy_with(dir, backup, holds, (began_ms, Currency::Unknown), bar)
+}
+
+pub(super) fn copy_with(
+    dir: &Path,
+    backup: &Path,
+    holds: Holds,
+    (began_ms, currency): (u64, Currency<'_>),
+    bar: &ProgressBar,
+) -> anyhow::Result<Manifest> {
     let mut copier = Copier { from: dir, to: backup.join(DATA), bar, manifest: Manifest::new(holds, began_ms) };
     if holds == Holds::Keys {
         copier.keys()?;
         let removals = |from: &Path, to: &Path| Ok(copy_selected(from, to, &removals::SELECTIONS)?);
         copier.database_as(&format!("{DOCUMENTS}/{RECORD_FILE}"), removals::FILE, removals)?;
     } else {
-        copier.everything()?;
+        let checked = copier.everything()?;
+        match currency {
+            Currency::CaughtUp(committed) => {
+                let has_all = committed.iter().all(|(cell, index)| checked.lengths.get(cell) >= Some(index));
+                ensure!(has_all, "the node's disk is behind its cluster; try again");
+            }
+            Currency::Unknown if checked.node.is_some() => {
+                copier.manifest.began_ms = checked.newest_at.map_or_else(|| newest_snapshot_ms(dir), |at| at.0).min(began_ms);
+            }
+            Currency::Unknown => {}
+        }
     }
     copier.manifest.write(backup)?;
     Ok(copier.manifest)
+}
+
+/// When a cluster node last wrote a snapshot; zero if it has none.
+fn newest_snapshot_ms(dir: &Path) -> u64 {
+    let entries = of_each_cell(dir, log_of(dir).0).into_iter().flat_map(|log| fs::read_dir(dir.join(log))).flatten().flatten();
+    let snapshots = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with("snap-"));
+    let times = snapshots.filter_map(|entry| entry.metadata().ok()?.modified().ok()?.duration_since(UNIX_EPOCH).ok());
+    times.max().map_or(0, |time| time.as_millis() as u64)
 }
 
 /// Copies the log in `dir` alone, while its writer may go on; false when it let go of a part meanwhile: then begin anew elsewhere.
@@ -120,7 +159,7 @@ struct Copier<'a> {
 }
 
 impl Copier<'_> {
-    fn everything(&mut self) -> anyhow::Result<()> {
+    fn everything(&mut self) -> anyhow::Result<Checked> {
         for cursors in CURSORS {
             self.below(cursors)?;
         }
@@ -162,7 +201,10 @@ impl Copier<'_> {
         }
         // After the documents, whose files an import removes only once the record store has them.
         self.database(&format!("{DOCUMENTS}/{RECORD_FILE}"), |from, to| Ok(copy_record_file(from, to)?))?;
-        if self.manifest.holds == Holds::AllButKeys { Ok(()) } else { self.keys() }
+        if self.manifest.holds != Holds::AllButKeys {
+            self.keys()?;
+        }
+        Ok(checked)
     }
 
     /// The keys of each cell. A file that was copied may speak of a next one that was added meanwhile.

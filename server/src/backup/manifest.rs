@@ -11,7 +11,7 @@ use std::path::{Component, Path};
 
 /// The format that this release writes, and the newest that it reads.
 const FORMAT: u32 = 1;
-const FILE: &str = "manifest.json";
+pub(super) const FILE: &str = "manifest.json";
 const SUM: &str = "manifest.b3";
 
 /// What a backup holds.
@@ -34,7 +34,8 @@ pub struct Manifest {
     pub format: u32,
     /// The version that made it, with its commit as build metadata: `0.4.0+1a2b3c4d`. Earlier releases refuse further fields.
     pub release: String,
-    /// Wall time at which the copy began, in milliseconds since the Unix epoch: what was acknowledged before is in it.
+    /// The time of its data, in milliseconds since the Unix epoch: what was acknowledged before is in it. That is when the copy began, or
+    /// the time of the newest entry of a cluster node that may be behind.
     pub began_ms: u64,
     /// What it holds.
     pub holds: Holds,
@@ -121,7 +122,7 @@ impl Manifest {
     }
 
     /// No path leads out of the directory, and none comes twice.
-    fn check(&self) -> anyhow::Result<()> {
+    pub(super) fn check(&self) -> anyhow::Result<()> {
         let mut seen = BTreeSet::new();
         let files = self.files.iter().map(|file| &file.path);
         for path in files.chain(self.links.iter().map(|link| &link.path)) {

@@ -9,20 +9,24 @@
 
 mod check;
 mod copy;
-mod epoch;
+pub(crate) mod epoch;
+pub(crate) mod installation;
 mod keys;
 mod manifest;
+mod online;
 mod paged;
 mod place;
 mod rebuild;
 pub(crate) mod removals;
 pub(crate) mod restore;
+mod staging;
 mod taken;
+pub(crate) mod tenant;
 
 pub use copy::{copy, copy_log, needed, standing};
-pub(crate) use epoch::token_epoch;
-pub use keys::{check_keys, check_replaceable};
+pub use keys::{check_keys, check_replaceable, keep_departed_keys};
 pub use manifest::{Holds, Manifest};
+pub(crate) use online::{Online, PartRequest};
 pub use place::{Place, free, is_empty};
 pub use rebuild::rebuild;
 pub use restore::{Part, refuse_unfinished, restore};

@@ -32,16 +32,23 @@ pub struct Room {
 impl Place {
     /// A place that is not there yet, or empty; `may_hold` one that is replaced. It must not lie in the data directory.
     pub fn new(to: &Path, data: &Path, may_hold: bool) -> anyhow::Result<Self> {
-        let shown = to.display();
-        let to = std::path::absolute(to).with_context(|| format!("{shown} is not a valid directory name"))?;
-        let parent = to.parent().with_context(|| format!("{shown} is not a valid directory name"))?.to_owned();
-        directory(&parent)?;
+        let place = Self::anywhere(to, may_hold)?;
         let data = data.canonicalize().with_context(|| format!("{} cannot be read", data.display()))?;
-        let outside = parent.canonicalize().with_context(|| format!("{} cannot be read", parent.display()))?;
+        let outside = place.parent.canonicalize().with_context(|| format!("{} cannot be read", place.parent.display()))?;
+        let shown = to.display();
         ensure!(
             !outside.starts_with(data),
             "{shown} is inside the data directory: put the backup elsewhere, preferably on another disk"
         );
+        Ok(place)
+    }
+
+    /// The same where the data directory is not known.
+    pub fn anywhere(to: &Path, may_hold: bool) -> anyhow::Result<Self> {
+        let shown = to.display();
+        let to = std::path::absolute(to).with_context(|| format!("{shown} is not a valid directory name"))?;
+        let parent = to.parent().with_context(|| format!("{shown} is not a valid directory name"))?.to_owned();
+        directory(&parent)?;
         ensure!(may_hold || is_empty(&to)?, "{shown} is not empty: choose a new or empty directory");
         Ok(Self { to, parent, may_hold })
     }
@@ -150,7 +157,7 @@ fn clear(dir: &Path) -> anyhow::Result<()> {
 }
 
 /// Overwrites what is replaced before it goes: old keys must not be found on the disk.
-fn destroy(dir: &Path) -> anyhow::Result<()> {
+pub(super) fn destroy(dir: &Path) -> anyhow::Result<()> {
     let mut open = vec![dir.to_owned()];
     while let Some(dir) = open.pop() {
         for entry in fs::read_dir(&dir)?.flatten() {

@@ -21,6 +21,5 @@ pub fn rebuild(dir: &Path, entropy: u64) -> anyhow::Result<()> {
         std::fs::remove_dir_all(&records).with_context(|| format!("{} cannot be removed", records.display()))?;
     }
     // The lost nodes may have acknowledged more than this one has, as after a backup.
-    let mark = dir.join(epoch::RESTORED);
-    tidegate_router::files::replace(&mark, 0o600, b"").with_context(|| format!("{} cannot be written", mark.display()))
+    epoch::mark(dir, 0)
 }

@@ -45,7 +45,7 @@ pub fn removals_in(copy: &Path) -> Option<PathBuf> {
         .find(|file| file.is_file())
 }
 
-/// Adds what the restored data directory lacks.
+/// Adds what the restored data directory lacks. It keeps neither removals nor keys of the tenants that were in other shards.
 pub(super) fn take(dir: &Path, files: &[PathBuf]) -> anyhow::Result<LaterRemovals> {
     let mut taken = LaterRemovals::default();
     if files.is_empty() {
@@ -53,9 +53,14 @@ pub(super) fn take(dir: &Path, files: &[PathBuf]) -> anyhow::Result<LaterRemoval
     }
     let documents = crate::records::open(dir, true)?;
     let records = documents.ordered().records().ok_or_else(|| anyhow!("the record store is missing"))?;
+    let elsewhere = crate::shards::tenants_elsewhere(&documents);
+    if !elsewhere.is_empty() {
+        super::keys::blank_keys(dir, |tenant| elsewhere.contains(&tenant))?;
+    }
     for file in files {
+        let added = records.add_missing(file, &SELECTIONS, &elsewhere);
         let [removals, opt_outs, _, blocks] =
-            records.add_missing(file, &SELECTIONS).with_context(|| format!("the removals in {} cannot be read", file.display()))?;
+            added.with_context(|| format!("the removals in {} cannot be read", file.display()))?;
         taken.removals += removals;
         taken.opt_outs += opt_outs + blocks;
     }

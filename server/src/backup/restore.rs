@@ -2,7 +2,7 @@
 //!
 //! Until all of it is on the disk a file says so, and a node refuses to start there. It refuses to know in which order the copy was made.
 
-use super::check::{check, log_ends};
+use super::check::check;
 use super::manifest::{Manifest, Stored};
 use super::removals::{self, LaterRemovals};
 use super::taken::{create, directory, pour, sync};
@@ -14,7 +14,6 @@ use std::io::{self, Read};
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use tidegate_journal::RealDisk;
-use tidegate_model::Timestamp;
 use tidegate_replica::refound;
 
 /// Stands in a data directory for as long as a restore has not ended.
@@ -121,19 +120,15 @@ pub fn restore_with_removals(
         create(&dir.join(crate::data_dir::inventory::ACCEPT_LOSS))?;
     }
     let taken = removals::take(dir, later)?;
-    create(&dir.join(super::epoch::RESTORED))?;
     // The keys may be newer than the history.
     tidegate_history::note_unknown_erasures(&dir.join(tidegate_history::DIRECTORY)).context("the history's directory")?;
     let (log, path) = log_of(dir);
     if !log.is_empty() {
         let disk = RealDisk::open(&path).with_context(|| format!("{} cannot be used", path.display()))?;
         refound(disk, entropy).context("the cluster cannot be re-created")?;
-        // Only now do the last entries, which were in doubt, count as committed.
-        let ends = log_ends(dir).context("the restored log")?;
-        let [began_at, now] = [parts.first().map_or(0, |node| node.manifest.began_ms), crate::system::wall_ms()].map(Timestamp);
-        tidegate_history::internal::note_restore(&dir.join(tidegate_history::DIRECTORY), &ends, began_at, now)
-            .context("the history's directory")?;
     }
+    // Only now do a cluster's last entries, which were in doubt, count as committed.
+    super::epoch::mark(dir, parts.first().map_or(0, |node| node.manifest.began_ms))?;
     sync(dir)?;
     fs::remove_file(&mark).with_context(|| format!("{} cannot be removed", mark.display()))?;
     sync(dir).map(|()| taken)

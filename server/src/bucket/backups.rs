@@ -69,12 +69,13 @@ impl BackupBucket {
         self.client.get(MANIFEST[1], &mut |_| Ok(())).with_context(|| format!("{} cannot be read", self.url))
     }
 
-    /// Uploads the backup in [`Self::directory`].
+    /// Uploads the backup in [`Self::directory`], or `below` it. That is empty, or ends with a slash.
     ///
     /// # Errors
     /// A file cannot be read or uploaded.
-    pub fn upload(&self, manifest: &Manifest, bar: &ProgressBar) -> anyhow::Result<()> {
+    pub fn upload(&self, below: &str, manifest: &Manifest, bar: &ProgressBar) -> anyhow::Result<()> {
         let put = |name: &str| -> anyhow::Result<()> {
+            let name = &format!("{below}{name}");
             let file = File::open(self.directory().join(name))?;
             let sent = self.client.put(name, file.metadata()?.len(), &|buffer, at| file.read_exact_at(buffer, at));
             sent.with_context(|| format!("{}/{name} cannot be written", self.url))
@@ -83,12 +84,13 @@ impl BackupBucket {
         MANIFEST.into_iter().try_for_each(put)
     }
 
-    /// Downloads the backup to [`Self::directory`]. A restore then checks every file.
+    /// Downloads the backup to [`Self::directory`], or the one `below` it. A restore then checks every file.
     ///
     /// # Errors
     /// A file is missing, or cannot be downloaded or written.
-    pub fn download(&self, bar: &ProgressBar) -> anyhow::Result<()> {
+    pub fn download(&self, below: &str, bar: &ProgressBar) -> anyhow::Result<()> {
         let get = |name: &str| -> anyhow::Result<()> {
+            let name = &format!("{below}{name}");
             let path = self.directory().join(name);
             path.parent().map_or(Ok(()), fs::create_dir_all)?;
             let mut file = File::create(&path)?;
@@ -99,12 +101,13 @@ impl BackupBucket {
         };
         MANIFEST.into_iter().try_for_each(get)?;
         // It refuses paths that lead out of the directory.
-        each_file(&Manifest::read(&self.directory())?, bar, &get)
+        each_file(&Manifest::read(&self.directory().join(below))?, bar, &get)
     }
 }
 
 /// Several at once, until one fails.
 fn each_file(manifest: &Manifest, bar: &ProgressBar, work: &(dyn Fn(&str) -> anyhow::Result<()> + Sync)) -> anyhow::Result<()> {
+    bar.reset();
     bar.set_length(manifest.bytes());
     let (files, failure) = (Mutex::new(manifest.files.iter()), Mutex::new(None));
     let next = || files.lock().next().filter(|_| failure.lock().is_none());

@@ -5,7 +5,7 @@
 //! network.
 
 use super::check::Faults;
-use super::file::{Cluster, File, NodeRole};
+use super::file::{ClusterNode, File, NodeRole};
 use super::layers::Path as Field;
 use super::shards::{self, Layout, Node};
 use crate::channels::Accounts;
@@ -39,6 +39,10 @@ pub struct Membership {
     pub nodes: Vec<Member>,
     /// Behind the tokens of customers and agents, on every node.
     pub secret: Vec<u8>,
+    /// Accepted beside it.
+    pub(crate) other_secrets: Vec<Vec<u8>>,
+    /// The hash of its certificate file, by which a reload notices another.
+    pub(crate) certificate: [u8; 32],
     /// The newest version of the deciding code that it decides by.
     pub decides: u32,
     /// The number of its shard's cells; 0 on an edge.
@@ -56,6 +60,11 @@ impl Membership {
         self.shard.is_none()
     }
 
+    /// The secrets that it accepts. The first one signs.
+    pub(crate) fn secrets(&self) -> Vec<Vec<u8>> {
+        std::iter::once(&self.secret).chain(&self.other_secrets).cloned().collect()
+    }
+
     /// This node's name.
     pub(crate) fn name(&self) -> &str {
         self.layout.node(self.me).map_or("", |node| &node.name)
@@ -67,7 +76,7 @@ impl Membership {
 pub struct Member {
     /// Its name for people.
     pub name: String,
-    /// Its id: from the key that it was founded with.
+    /// Its id, which outlasts its keys.
     pub id: NodeId,
     /// Where it listens.
     pub address: String,
@@ -103,6 +112,7 @@ pub(super) fn read_cluster(base: &Path, file: &File, accounts: &Accounts, faults
     let at = Field::key("cluster");
     let mut nodes = Vec::new();
     let (mut ids, mut names, mut addresses) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    let mut first_keys = BTreeSet::new();
     for (index, node) in cluster.node.iter().enumerate() {
         let at = at.then("node").at(index);
         if node.name.is_empty() || !names.insert(node.name.as_str()) {
@@ -116,9 +126,12 @@ pub(super) fn read_cluster(base: &Path, file: &File, accounts: &Accounts, faults
         let keys: Result<Vec<KeyId>, _> = node.keys.iter().map(|key| key.parse()).collect();
         match keys {
             Ok(keys) if !keys.is_empty() => {
-                let id = keys[0].founded_node();
-                if !ids.insert(id) {
+                let id = node_id(node, keys[0], &at, faults);
+                let is_new_id = ids.insert(id);
+                if !first_keys.insert(keys[0]) {
                     faults.add(&at.then("keys"), "cluster.node.keys", "another node has the same first key");
+                } else if !is_new_id {
+                    faults.add(&at.then("id"), "cluster.node.id", "another node has the same id");
                 }
                 let (name, address, region) = (node.name.clone(), node.address.clone(), node.region.clone());
                 let (shard, is_gateway) = (shards::shard_of_node(node), node.role == NodeRole::Gateway);
@@ -154,7 +167,11 @@ pub(super) fn read_cluster(base: &Path, file: &File, accounts: &Accounts, faults
             None
         }
     };
-    let secret = secret(base, cluster, &at, faults);
+    let read_other = |(index, file): (usize, &PathBuf)| {
+        secret(&base.join(file), &at.then("other_secret_files").at(index), "cluster.other_secret_files", faults)
+    };
+    let other_secrets = cluster.other_secret_files.iter().enumerate().filter_map(read_other).collect();
+    let secret = secret(&base.join(&cluster.secret_file), &at.then("secret_file"), "cluster.secret_file", faults);
     let own = own?;
     let Some(me) = layout.nodes.iter().find(|node| node.keys.contains(&own)) else {
         faults.add(&at.then("certificate"), "cluster.certificate", format!("its key {own} is not listed in any [[cluster.node]]"));
@@ -178,16 +195,42 @@ pub(super) fn read_cluster(base: &Path, file: &File, accounts: &Accounts, faults
     let cells = shard.and_then(|shard| layout.shard(shard)).map_or(0, |shard| shard.cells);
     let member = |Node { id, name, address, keys, is_gateway, .. }| Member { name, id, address, keys, is_gateway };
     let nodes = layout.nodes.iter().filter(|node| shard.is_some() && node.shard == shard).cloned().map(member).collect();
-    Some(Membership { cluster: id, me, listen, key_files, nodes, secret: secret?, decides, cells, batch_spacing, shard, layout })
+    let certificate = Sha256::digest(std::fs::read(&key_files.0).unwrap_or_default()).into();
+    Some(Membership {
+        cluster: id,
+        me,
+        listen,
+        key_files,
+        nodes,
+        secret: secret?,
+        other_secrets,
+        certificate,
+        decides,
+        cells,
+        batch_spacing,
+        shard,
+        layout,
+    })
 }
 
-fn secret(base: &Path, cluster: &Cluster, at: &Field, faults: &mut Faults<'_>) -> Option<Vec<u8>> {
-    let file = base.join(&cluster.secret_file);
+fn node_id(node: &ClusterNode, first_key: KeyId, at: &Field, faults: &mut Faults<'_>) -> NodeId {
+    let Some(text) = &node.id else { return first_key.founded_node() };
+    u64::from_str_radix(text, 16).ok().filter(|id| *id != 0).map(NodeId).unwrap_or_else(|| {
+        faults.add(
+            &at.then("id"),
+            "cluster.node.id",
+            "expected the first 16 hexadecimal digits of the key that the node began with",
+        );
+        first_key.founded_node()
+    })
+}
+
+fn secret(file: &Path, at: &Field, name: &str, faults: &mut Faults<'_>) -> Option<Vec<u8>> {
     let mut fault = |problem: String| {
         let problem = format!("{}: {problem}; generate one with `openssl rand -hex 32` and copy it to every node", file.display());
-        faults.add(&at.then("secret_file"), "cluster.secret_file", problem);
+        faults.add(at, name, problem);
     };
-    match super::encoding::read_utf8(&file) {
+    match super::encoding::read_utf8(file) {
         Ok(text) => {
             let secret = text.lines().next().unwrap_or("").trim().as_bytes().to_vec();
             if secret.len() >= SECRET_BYTES_MIN {

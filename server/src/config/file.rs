@@ -160,6 +160,10 @@ pub struct Cluster {
     /// A file whose first line is the secret that signs customer and agent tokens: 32 bytes or more. It must be the same on every
     /// node, so that clients can use any of them.
     pub secret_file: PathBuf,
+    /// Files with secrets that are accepted beside `secret_file`, and sign nothing. They overlap the old and the new secret while it
+    /// is rotated.
+    #[serde(default)]
+    pub(crate) other_secret_files: Vec<PathBuf>,
     /// UDP address to listen on, as HOST:PORT; defaults to this node's address in the node list.
     #[serde(default)]
     pub listen: Option<String>,
@@ -209,8 +213,10 @@ pub struct ClusterNode {
     pub name: String,
     /// UDP address at which the other nodes reach it, as HOST:PORT.
     pub address: String,
-    /// Key fingerprints, as printed by `tidegate cluster keys`. The first is the node's permanent identity. To replace a key, first
-    /// add the new one on every node.
+    /// The node's permanent identity: up to 16 hexadecimal digits. The default is the first 16 digits of its first key, so set it to
+    /// those before you remove that key.
+    pub(crate) id: Option<String>,
+    /// Key fingerprints, as printed by `tidegate cluster keys`. To replace a key, first add the new one at the end, on every node.
     pub keys: Vec<String>,
     /// Whether it votes, and whether it holds data.
     #[serde(default)]

@@ -7,6 +7,7 @@ use super::tenant_limits::{check_retention, report, table_check};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
+use tidegate_history::internal::{follow_password_file, password_in};
 use tidegate_history::{Database, Settings};
 use tidegate_model::TenantId;
 
@@ -41,8 +42,8 @@ pub(super) fn read_history(base: &Path, file: &File, faults: &mut Faults<'_>) ->
     let ca_file = file.history.ca_file.as_ref().map(|name| base.join(name));
     let password = file.history.password_file.as_ref().and_then(|name| {
         let path = base.join(name);
-        let read = super::encoding::read_utf8(&path)
-            .map(|text| text.trim_start_matches('\u{feff}').lines().next().unwrap_or("").to_owned());
+        let read = super::encoding::read_utf8(&path).map(|text| password_in(&text).to_owned());
+        follow_password_file(&mut settings, path.clone());
         let problem = |error| format!("{}: {error}; create the file with the password on its first line", path.display());
         read.map_err(|error| faults.add(&at.then("password_file"), "history.password_file", problem(error))).ok()
     });

@@ -3,12 +3,15 @@
 use super::check::Faults;
 use super::layers::Path as Field;
 use std::path::{Path, PathBuf};
-use tidegate_listener::internal::{HttpSettings, network, read_tls};
+use tidegate_listener::internal::{HttpSettings, drain_delay_s, network, read_tls};
 
 /// The part that a reload cannot change.
 pub(super) fn fixed(http: &HttpSettings) -> HttpSettings {
-    let certificate_file = http.certificate_file.as_ref().map(|_| PathBuf::new());
-    HttpSettings { certificate_file, key_file: None, trusted_proxies: Vec::new(), ..http.clone() }
+    let mut fixed = http.clone();
+    fixed.certificate_file = http.certificate_file.as_ref().map(|_| PathBuf::new());
+    fixed.key_file = None;
+    fixed.trusted_proxies.clear();
+    fixed
 }
 
 /// The path of a node's public URL, such as `/support`, or empty. None if it is not such a URL.
@@ -40,6 +43,7 @@ pub(super) fn read_http(base: &Path, mut http: HttpSettings, faults: &mut Faults
         ("reserved_files", http.reserved_files, 0, 1 << 20, "files"),
         ("idle_timeout_s", http.idle_timeout_s, 1, 86_400, "seconds"),
         ("client_timeout_s", http.client_timeout_s, 1, 3_600, "seconds"),
+        ("drain_delay_s", drain_delay_s(&http).unwrap_or(0), 0, 600, "seconds"),
     ];
     for (key, found, low, high, unit) in ranges {
         if !(low..=high).contains(&found) {

@@ -3,6 +3,7 @@
 //! The first cell's lie in the directory itself, beside what the node has once: the log of all cells, tokens, the audit. Each further cell
 //! has the same names under `cells/NUMBER/`, so that whoever knows one layout knows all. It refuses to know what the files hold.
 
+pub(crate) mod growth;
 pub mod inventory;
 pub mod keys;
 pub mod log;

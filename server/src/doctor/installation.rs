@@ -106,7 +106,10 @@ impl Installation {
 
     /// None if the start would create it.
     pub(super) fn secret(&self) -> anyhow::Result<Option<Vec<u8>>> {
-        self.checked.cluster.as_ref().map_or_else(|| secret::read(&self.checked.data_dir), |own| Ok(Some(own.secret.clone())))
+        self.checked.cluster.as_ref().map_or_else(
+            || secret::read(&self.checked.data_dir),
+            |own| crate::cluster::data_key::read(&self.checked.data_dir, own).map(Some),
+        )
     }
 
     pub(super) fn is_edge(&self) -> bool {

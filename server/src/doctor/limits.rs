@@ -1,4 +1,5 @@
-//! The limits of this process against an estimate of what the node needs: open files, file size, mappings, address space and memory.
+//! The limits of this process against an estimate of what the node needs: open files, file size, mappings, address space, memory
+//! and socket buffers.
 
 use super::finding::{Finding, Topic};
 use super::installation::Installation;
@@ -24,9 +25,24 @@ const WRITABLE_BASE_BYTES: u64 = 256 << 20;
 const MEMORY_BASE_BYTES: u64 = 128 << 20;
 const TENANT_BYTES: u64 = 225_000;
 const CONNECTION_BYTES: u64 = 12_000;
+/// What the transport asks for its UDP socket, in each direction.
+const SOCKET_BUFFER_BYTES: u64 = 4 << 20;
 
 pub(super) fn check(node: &Installation) -> Vec<Finding> {
-    [open_files(node), mappings(node), memory(node)].into_iter().chain(address_space(node)).chain(file_size(node)).collect()
+    let always = [open_files(node), mappings(node), memory(node)];
+    always.into_iter().chain(address_space(node)).chain(file_size(node)).chain(socket_buffers(node)).collect()
+}
+
+/// Linux silently caps a socket's buffers, and drops the datagrams that do not fit.
+fn socket_buffers(node: &Installation) -> Option<Finding> {
+    node.checked.cluster.as_ref()?;
+    let topic = Topic::new("limits", "socket-buffers");
+    let remedy = format!("set net.core.rmem_max and net.core.wmem_max to {SOCKET_BUFFER_BYTES} or more with sysctl");
+    let Some((receive, send)) = number("/proc/sys/net/core/rmem_max", "").zip(number("/proc/sys/net/core/wmem_max", "")) else {
+        return Some(topic.not_checked("the system does not show this limit", &remedy));
+    };
+    let detail = format!("the cluster port may buffer {receive} bytes for receiving and {send} for sending");
+    Some(if receive.min(send) < SOCKET_BUFFER_BYTES { topic.warning(detail, &remedy) } else { topic.ok(detail) })
 }
 
 fn open_files(node: &Installation) -> Finding {

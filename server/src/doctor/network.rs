@@ -117,7 +117,7 @@ fn compare(topic: &Topic, own: &Membership, peer: &Node, told: &[u8]) -> Finding
         topic.failed(format!("it lists {} with another role or shard", node.name), same_list)
     } else if peer.shard == own.shard && theirs.cells != ours.cells {
         topic.failed(PlacementError::Others { node: peer.id, theirs: theirs.cells, ours: ours.cells }, "correct this setting")
-    } else if theirs.secret_fingerprint != ours.secret_fingerprint {
+    } else if !(ours.accepts(&theirs) && theirs.accepts(&ours)) {
         topic.failed("it has another cluster secret", "copy its secret_file to this node")
     } else if theirs.roles != ours.roles {
         topic.warning("it lists other nodes or gateways", same_list)

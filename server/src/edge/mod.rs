@@ -82,7 +82,8 @@ impl Edge {
             .context("admission control did not start")?;
         let routed = Routed::start(&shards, None, &admission, checked.files.file_bytes, &gauges);
         let (copies, names) = (Arc::clone(&routed.copies), NameTable::new(Vec::<String>::new()));
-        let authority = TokenAuthority::new(KeyRing::new(vec![Key::new("k1", membership.secret.clone())])?, system_clock());
+        let mut authority = TokenAuthority::new(KeyRing::new(vec![Key::new("k1", membership.secret.clone())])?, system_clock());
+        tidegate_channels::internal::follow_secrets(&mut authority, link.carrier.secrets.signing());
         let authority = Arc::new(copies.judge_tokens(authority));
         let sockets = Sockets::new(&Accounts::default(), routed.ports(), authority, Arc::clone(&names), |config| {
             routed.attach(config);
@@ -101,7 +102,7 @@ impl Edge {
         let admins = RwLock::new(admins_table(&checked.tokens)?);
         let own = Arc::new(Own { shards, copies, mirror, admission, gauges, admins, checks, is_draining, was_ready, drain_wanted });
         let pages = tidegate_console::internal::routes_framed_by(move |inbox| inboxes.origins(inbox));
-        let routes = forwarder.or_any_shard(routes.merge(pages).merge(routes::router(&own)));
+        let routes = forwarder.or_any_shard(routes.merge(pages).merge(routes::router(&own, &link)));
         let listen = listen.unwrap_or_else(|| checked.listen.clone());
         let listener = listener::bind(&listen).await.with_context(|| format!("cannot listen on {listen}; is it in use?"))?;
         let address = listener.local_addr().context("the listener has no address")?;
@@ -123,6 +124,11 @@ impl Edge {
     /// Base address for clients.
     pub fn base(&self) -> String {
         format!("{}://{}", if listener::is_tls(&self.listening) { "https" } else { "http" }, self.address)
+    }
+
+    /// Fails `/readyz`, and goes on serving for `http.drain_delay_s`.
+    pub async fn announce_drain(&self) {
+        tidegate_listener::internal::announce_drain(&self.listening).await;
     }
 
     /// Resolves when an operator asks for a drain over the API.
@@ -151,6 +157,9 @@ impl Edge {
         change.nodes.iter().try_for_each(|membership| self.own.shards.check_reload(&membership.layout))?;
         let admins = admins_table(&next.tokens)?;
         let mut done = listener::reload(&self.listening, &next.http).await?;
+        if let Some(membership) = &next.cluster {
+            done.extend(self.link.reload(membership, &change).await?);
+        }
         *self.own.admins.write() = admins;
         tidegate_channels::internal::set_desk_origins(&self.sockets, &next.desk.origins);
         change.nodes.iter().for_each(|membership| self.own.shards.list_again(membership));

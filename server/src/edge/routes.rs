@@ -2,6 +2,7 @@
 //!
 //! An edge knows the tokens of its configuration file. It asks a data node about any other, and has one record a drain.
 
+use crate::cluster::Link;
 use crate::mirror::{Copies, Mirror};
 use crate::shards::{Shard, Shards};
 use axum::extract::{ConnectInfo, State};
@@ -50,11 +51,11 @@ pub(super) struct Own {
 
 type Edge = State<Arc<Own>>;
 
-pub(super) fn router(own: &Arc<Own>) -> Router {
+pub(super) fn router(own: &Arc<Own>, link: &Link) -> Router {
     let no_cells = || async { Problem::not_found("unknown", "an edge has no cells; send this request to a data node").at("cell") };
     Router::new()
         .route("/healthz", get(|| async { Json(json!({ "status": "alive" })) }))
-        .route("/readyz", get(readyz))
+        .route("/readyz", link.check_ready(get(readyz)))
         .route("/metrics", get(metrics))
         .route("/v1/drain", post(drain))
         .route("/v1/cells/{cell}/lead", post(no_cells))

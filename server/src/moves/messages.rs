@@ -1,6 +1,7 @@
 //! What data nodes ask each other about moves. A node that cannot answer now refuses, and is asked again.
 
 use super::{Moves, source::Profile};
+use crate::backup::PartRequest;
 use crate::other_shards::SILENCE;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -44,6 +45,10 @@ pub(super) enum Question {
     Loads,
     /// Can your shard store the history of a tenant that comes?
     HasOwnHistory,
+    /// About your part of a backup. It shares this service, which only data nodes may ask.
+    Backup(PartRequest),
+    /// Take this of a tenant that you have lost.
+    Restore(TenantId, super::restore::Message),
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -74,6 +79,11 @@ pub(super) fn encode(message: &impl Serialize) -> Option<Vec<u8>> {
     postcard::to_allocvec(message).ok()
 }
 
+/// The body of a request about a backup.
+pub(crate) fn about_backup(request: PartRequest) -> Option<Vec<u8>> {
+    encode(&Question::Backup(request))
+}
+
 impl Moves {
     /// Asks any node of a shard.
     pub(super) async fn ask<T: DeserializeOwned>(&self, shard: ShardId, question: &Question) -> Option<T> {
@@ -98,7 +108,7 @@ impl Moves {
         self.shards.shard(shard).is_some_and(|shard| !shard.nodes.iter().any(is_up))
     }
 
-    async fn answer(&self, question: Question) -> Option<Vec<u8>> {
+    async fn answer(self: &Arc<Self>, question: Question) -> Option<Vec<u8>> {
         match question {
             Question::Profile(tenant) => encode(&self.profile(tenant).await?),
             Question::Reserve(tenant, cell, profile) => encode(&self.reserve(tenant, cell, profile).await?),
@@ -116,7 +126,9 @@ impl Moves {
             }
             Question::Delay(tenant) => encode(&self.delay(tenant).await?),
             Question::HasOwnHistory => encode(&self.has_own_history().await?),
+            Question::Restore(tenant, message) => encode(&self.restore(tenant, message).await?),
             Question::Loads => encode(&self.recent_loads().await?),
+            Question::Backup(request) => self.backups.answer(request).await,
         }
     }
 }
@@ -166,12 +178,13 @@ mod tests {
         }
         assert_eq!(
             variants::<Question>(),
-            "Profile Reserve Leader Read AwaitExport AwaitArrival Moves Events Delay Loads HasOwnHistory"
+            "Profile Reserve Leader Read AwaitExport AwaitArrival Moves Events Delay Loads HasOwnHistory Backup Restore"
         );
         assert_eq!(
             variants::<Read>(),
             "FollowKeys ChangedKeys List Documents Files File Policies Policy IsReady Export State Records"
         );
+        assert_eq!(variants::<PartRequest>(), "Begin Status Read Discard");
         assert_eq!(variants::<Listing>(), "Keys Notes Webhooks");
     }
 }

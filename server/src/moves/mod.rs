@@ -5,14 +5,19 @@
 //! and the logs alone, so a new leader finishes what the last one began.
 
 mod copy;
+mod departed;
 mod driver;
 mod messages;
 mod rebalance;
 mod records;
 mod requests;
+pub(crate) mod restore;
 mod source;
 mod steps;
 
+pub(crate) use messages::about_backup;
+
+use crate::backup::Online;
 use crate::shards::{Change, Entry, Shards, State};
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
@@ -43,10 +48,13 @@ struct Moves {
     history: History,
     records: RecordStore,
     api: Api,
+    backups: Online,
     /// The address of the bucket that has this shard's files.
     bucket: Option<String>,
     /// Exported states that another shard is reading, each with the number of its export.
     states: Mutex<BTreeMap<TenantId, source::Snapshot>>,
+    /// Tenants that are being restored from a backup.
+    uploads: Mutex<BTreeMap<TenantId, restore::Upload>>,
 }
 
 /// Answers other nodes and the API and does this node's part of every move, for as long as the jobs run.
@@ -56,6 +64,7 @@ pub(crate) fn start(
     (history, bucket): (&History, Option<String>),
     records: RecordStore,
     api: &Api,
+    backups: Online,
     jobs: &JobRunner,
 ) {
     let Some((own, cluster)) = shards.own().zip(cells.first().cluster()) else { return };
@@ -67,8 +76,10 @@ pub(crate) fn start(
         history: history.clone(),
         records,
         api: api.clone(),
+        backups,
         bucket,
         states: Mutex::default(),
+        uploads: Mutex::default(),
     });
     moves.publish();
     shards.serve(ServiceId::Moves, Arc::new(messages::Answers(Arc::downgrade(&moves))));
@@ -83,7 +94,7 @@ pub(crate) fn start(
                 moves.publish();
             }
         };
-        tokio::join!(publish, Arc::clone(&moves).supervise(monitor));
+        tokio::join!(publish, Arc::clone(&moves).supervise(monitor), departed::run(Arc::clone(&moves)));
     }));
 }
 

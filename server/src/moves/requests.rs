@@ -11,7 +11,7 @@ use tidegate_http::Problem;
 use tidegate_model::internal::{ShardId, since};
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{CellId, Millis, TenantId};
-use tidegate_router::internal::moves::{MoveDelay, MovePhase, RebalancePlan, TenantMove, TenantMoves, reserve_home};
+use tidegate_router::internal::moves::{MoveDelay, MovePhase, RebalancePlan, TenantMove, TenantMoves, TenantRestore, reserve_home};
 use tidegate_router::node::CreateTenantError;
 
 const UNDER_WAY: &str = "an earlier move of the tenant has not ended; wait for it";
@@ -49,6 +49,10 @@ impl TenantMoves for Requests {
         self.with(move |moves| async move { moves.cancel(tenant).await.map(|entry| shown(tenant, &entry)) })
     }
 
+    fn restore(&self, tenant: TenantId, message: Vec<u8>) -> BoxFuture<Result<TenantRestore, Problem>> {
+        self.with(move |moves| async move { moves.pass_on_restore(tenant, &message).await })
+    }
+
     fn plan(&self) -> BoxFuture<Result<RebalancePlan, Problem>> {
         self.with(|moves| async move { moves.plan().await })
     }
@@ -83,7 +87,7 @@ fn of_change(error: ChangeError) -> Problem {
 }
 
 impl Moves {
-    fn entry(&self, tenant: TenantId) -> Result<Entry, Problem> {
+    pub(super) fn entry(&self, tenant: TenantId) -> Result<Entry, Problem> {
         // A tenant of shard 1 gets its row a moment after a second shard is added.
         let entry = self.shards.find(tenant).or_else(|| self.has_tenant(tenant).then(|| self.shards.locate(tenant)));
         entry.filter(|entry| entry.state != State::Deleted).ok_or_else(unknown_tenant)

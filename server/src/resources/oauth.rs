@@ -4,6 +4,7 @@
 //! verifier is derived from the state's nonce. A state works until it expires, or the mailbox's OAuth settings or refresh token change.
 
 use super::Resources;
+use crate::cluster::Signing;
 use crate::system::{random, wall_ms};
 use data_encoding::BASE64URL_NOPAD;
 use serde::{Deserialize, Serialize};
@@ -31,7 +32,7 @@ pub(crate) struct MailSignIns {
     /// Weak, because they hold the API, which holds this.
     resources: Weak<Resources>,
     audit: Audit,
-    keys: Keys,
+    secrets: Signing,
     /// None if the node does not know how a browser reaches it.
     redirect: Option<String>,
 }
@@ -58,14 +59,18 @@ impl MailSignIns {
     pub(crate) fn new(
         resources: &Arc<Resources>,
         audit: Audit,
-        secret: &[u8],
+        secrets: Signing,
         public_url: Option<&str>,
         own: (bool, SocketAddr),
     ) -> Self {
         let (is_tls, address) = own;
         let own = (!address.ip().is_unspecified()).then(|| format!("{}://{address}", if is_tls { "https" } else { "http" }));
         let redirect = public_url.map(str::to_owned).or(own).map(|base| format!("{base}{MAIL_CALLBACK}"));
-        Self { resources: Arc::downgrade(resources), audit, keys: Keys::new(secret), redirect }
+        Self { resources: Arc::downgrade(resources), audit, secrets, redirect }
+    }
+
+    fn open(&self, state: &str) -> Option<(Begun, String)> {
+        (self.secrets)().iter().find_map(|secret| Keys::new(secret).open(state, wall_ms() / 1_000))
     }
 
     fn resources(&self) -> Result<Arc<Resources>, Problem> {
@@ -95,7 +100,7 @@ impl MailSignIns {
     }
 
     async fn end(&self, state: &str, answer: Result<String, String>, from: String) -> Result<String, Problem> {
-        let opened = self.keys.open(state, wall_ms() / 1_000);
+        let opened = self.open(state);
         let (begun, verifier) = opened.ok_or_else(|| refused("this sign-in has expired, or did not begin here"))?;
         let sign_in = self.unchanged(&begun)?;
         let (audit, actor, tenant) = (self.audit.clone(), Actor { from, ..begun.by.clone() }, Some(begun.tenant));
@@ -130,13 +135,14 @@ impl MailSignIn for MailSignIns {
         let (redirect, until_s) = (self.redirect.clone().ok_or_else(unknown)?, wall_ms() / 1_000 + LIFE_S);
         let begun =
             Begun { tenant: tenant.0, name: name.to_owned(), account, fingerprint: sign_in.fingerprint(), redirect, until_s, by };
-        let (state, verifier) = self.keys.seal(&begun).ok_or_else(|| Problem::internal("the sign-in's state could not be made"))?;
+        let sealed = (self.secrets)().first().and_then(|secret| Keys::new(secret).seal(&begun));
+        let (state, verifier) = sealed.ok_or_else(|| Problem::internal("the sign-in's state could not be made"))?;
         let url = sign_in.url(&begun.redirect, &state, &BASE64URL_NOPAD.encode(&Sha256::digest(verifier)));
         Ok(MailAuthorization::new(url, begun.redirect, LIFE_S))
     }
 
     fn tenant_of(&self, state: &str) -> Option<TenantId> {
-        self.keys.open(state, wall_ms() / 1_000).map(|(begun, _)| TenantId(begun.tenant))
+        self.open(state).map(|(begun, _)| TenantId(begun.tenant))
     }
 
     fn finish(self: Arc<Self>, state: String, answer: Result<String, String>, from: String) -> BoxFuture<Result<String, Problem>> {

@@ -129,8 +129,15 @@ impl Builder {
             cluster::log_directory(dir, false)?;
         }
         inventory::check(dir, checked.cluster.is_some())?;
-        // Nodes of a cluster believe the same tokens.
-        let secret = checked.cluster.as_ref().map_or_else(|| secret::open(dir), |membership| Ok(membership.secret.clone()))?;
+        let shard = checked.cluster.as_ref().and_then(|own| own.shard).unwrap_or_default();
+        backup::epoch::refuse_live_writer(dir, &checked.history, shard).await?;
+        let (link, secret) = match &checked.cluster {
+            Some(membership) => cluster::connect_data_node(membership, dir).await.map(|(link, key)| (Some(link), key))?,
+            None => (None, secret::open(dir)?),
+        };
+        if let Some((membership, link)) = checked.cluster.as_ref().zip(link.as_ref()) {
+            data_dir::growth::convert(dir, membership, link, cell_of(&checked, dir, data_dir::FIRST, None).cell()).await?;
+        }
         let token_key = checked.cluster.is_none().then(|| secret::fingerprint(&secret));
         inventory::report(dir)?;
         let count = checked.cluster.as_ref().map_or(1, |cluster| cluster.cells);
@@ -168,7 +175,7 @@ impl Builder {
             knowledge: checked.knowledge.clone(),
             forms: checked.forms.clone(),
         };
-        let mut server = Server::assemble_boxed(parts, dir, tables).await?;
+        let mut server = Server::assemble_boxed(parts, link, dir, tables).await?;
         server.provisioner.follow(&checked);
         super::clock::warn_if_behind(&server.cells);
         server.resources.create_first_inbox(dir).await?;

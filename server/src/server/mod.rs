@@ -11,12 +11,14 @@ mod builder;
 mod clock;
 pub(crate) mod provision;
 mod record;
+pub(crate) mod rehearsal;
 mod reload;
 pub(crate) mod stopped;
 
 pub use builder::Builder;
 pub use reload::ReloadError;
 
+use crate::backup::epoch;
 use crate::channels::web::Web;
 use crate::channels::{self, Accounts, Channels, Registry};
 use crate::cluster;
@@ -96,8 +98,7 @@ pub struct Parts {
     pub reviews: BTreeMap<TenantId, String>,
     /// Files.
     pub files: BlobLimits,
-    /// The node's secret, behind the tokens of customers and agents, API tokens and the audit's chain; the same after a
-    /// restart keeps them valid.
+    /// The key behind API tokens, the audit's chain and other stored data. A standalone node also signs with it.
     pub secret: Vec<u8>,
     /// Sign-in of people.
     pub oidc: Option<crate::config::SingleSignOn>,
@@ -170,17 +171,28 @@ impl Server {
 
     /// Starts node, channels and listener; returns once it serves.
     #[doc(hidden)]
-    pub async fn assemble(parts: Parts, dir: &Path) -> anyhow::Result<Self> {
-        Self::assemble_boxed(parts, dir, FileTables::default()).await
+    pub async fn assemble(mut parts: Parts, dir: &Path) -> anyhow::Result<Self> {
+        let mut wire = None;
+        if let Some(membership) = &parts.cluster {
+            let (link, data_key) = cluster::connect_data_node(membership, dir).await?;
+            (wire, parts.secret) = (Some(link), data_key);
+        }
+        Self::assemble_boxed(parts, wire, dir, FileTables::default()).await
     }
 
     #[inline(never)]
-    fn assemble_boxed(parts: Parts, dir: &Path, tables: FileTables) -> BoxFuture<'_, anyhow::Result<Self>> {
-        Box::pin(Self::assemble_inner(parts, dir, tables))
+    fn assemble_boxed(
+        parts: Parts,
+        wire: Option<cluster::Link>,
+        dir: &Path,
+        tables: FileTables,
+    ) -> BoxFuture<'_, anyhow::Result<Self>> {
+        Box::pin(Self::assemble_inner(parts, wire, dir, tables))
     }
 
     async fn assemble_inner(
         parts: Parts,
+        wire: Option<cluster::Link>,
         dir: &Path,
         FileTables { tools, tables, bounds, storage, disk_share, knowledge, forms }: FileTables,
     ) -> anyhow::Result<Self> {
@@ -195,7 +207,18 @@ impl Server {
         let ai_names = Arc::clone(&names);
         let documents = crate::records::open(dir, cluster.is_none())?;
         let directory = cluster.as_ref().map(|membership| Directory::open(membership, &documents, dir)).transpose()?;
-        let epoch = crate::backup::token_epoch(dir, &documents)?;
+        let shards = directory.clone().zip(wire.as_ref()).map(|(directory, link)| Shards::new(directory, &link.carrier, &monitor));
+        if let Some((membership, link)) = cluster.as_ref().zip(wire.as_ref()) {
+            epoch::refuse_live_members(dir, membership, link).await?;
+        }
+        if let Some(shards) = shards.as_ref().filter(|_| epoch::is_restored(dir)) {
+            shards.catch_up().await;
+        }
+        epoch::begin_epoch(dir, &documents, cluster.as_ref().and_then(|own| own.shard).unwrap_or_default())?;
+        epoch::take_over(dir)?;
+        let with_restores = |(cell, node)| epoch::with_restores(node, CellId(cell), &documents, directory.as_deref());
+        let cells: Vec<NodeBuilder> = (1..).zip(cells).map(with_restores).collect();
+        let epoch = epoch::token_epoch(&documents);
         let declared = Declared::new(&parts.accounts, &ai, &reviews, &tables, bounds).with_tools(&tools);
         let declared = declared.with_documents(&knowledge, &tables);
         let declared = declared.with_cards(&tables).with_forms(&forms, &tables);
@@ -210,7 +233,11 @@ impl Server {
         let built_in = tidegate_ai_agents::internal::BuiltInModel::of(dir);
         let ai = Agents::new(&ai, &for_people, &documents, &names, built_in, leaves_asides, &jobs).await;
         let guard = security(dir, &secret)?;
-        let key = Key::new("k1", secret.clone());
+        let own_secret = secret.clone();
+        let signing: cluster::Signing = match &wire {
+            Some(link) => link.carrier.secrets.signing(),
+            None => Arc::new(move || vec![own_secret.clone()]),
+        };
         let log_dir = cluster::log_directory(dir, cluster.is_some())?;
         let mut history = history::Running::new(parts.history, dir, &secret, cells.len(), &monitor);
         history.join_shard(directory.clone());
@@ -218,8 +245,8 @@ impl Server {
         let (catching_up, caught_up) = tokio::sync::watch::channel(cluster.is_none());
         let cells =
             cells.into_iter().map(|cell| cell.with_withholding(crate::deletion::may_be_deleted(&documents, &caught_up))).collect();
-        let (cells, wire) = start_cells(cells, cluster.as_ref(), parts.sealed, dir, &history, &naming, &documents).await?;
-        let shards = directory.clone().zip(wire.as_ref()).map(|(directory, link)| Shards::new(directory, &link.carrier, &monitor));
+        let cells =
+            start_cells(cells, cluster.as_ref().zip(wire.as_ref()), parts.sealed, dir, &history, &naming, &documents).await?;
         let forwarder = shards.clone().map(|shards| forwarding::start(shards, cells.first().gauges()));
         monitor.export(cells.first().gauges());
         clock::follow_corrections(&cells, &jobs).await;
@@ -233,7 +260,9 @@ impl Server {
             .context("admission control did not start")?;
         cells.admit_with(&control);
         let controlled = is_controlled.then(|| Arc::clone(&control));
-        let authority = Arc::new(TokenAuthority::new(KeyRing::new(vec![key])?, system_clock()).with_epoch(Arc::clone(&epoch)));
+        let mut authority = TokenAuthority::new(KeyRing::new(vec![Key::new("k1", secret.clone())])?, system_clock());
+        tidegate_channels::internal::follow_secrets(&mut authority, Arc::clone(&signing));
+        let authority = Arc::new(authority.with_epoch(Arc::clone(&epoch)));
         let file_room = Arc::new(FileRoom::new(dir, parts.files.tenant_bytes, disk_share, storage.is_some()));
         let files = start_files(&cells, BlobLimits { tenant_bytes: file_room.largest_default(), ..parts.files }, dir).await?;
         let notes = channels::open_notes(&cells, dir)?;
@@ -383,10 +412,12 @@ impl Server {
         tidegate_router::internal::knowledge::attach(&api, ai.knowledge());
         crate::records::start(&cells, &documents, cluster::entropy()?);
         api.attach_workplace(workplace);
+        tidegate_router::internal::declared::follow_secrets(&api, Arc::clone(&signing), data_dir::secret::users_key);
+        let bucket = storage.as_ref().map(crate::bucket::Settings::address);
+        let backups = crate::backup::Online::start(&context, dir, shards.clone(), bucket.clone(), &jobs);
         if let Some(shards) = &shards {
             crate::other_shards::attach(&api, shards, cells.first().gauges());
-            let stores = (&history.history, storage.as_ref().map(crate::bucket::Settings::address));
-            crate::moves::start(shards, &cells, stores, context.records(), &api, &jobs);
+            crate::moves::start(shards, &cells, (&history.history, bucket), context.records(), &api, backups, &jobs);
         }
         let around = Surrounding {
             cells: cells.clone(),
@@ -446,7 +477,12 @@ impl Server {
         let (stop, stopped) = oneshot::channel();
         // Paths of customers, desks and pages are tried first; everything else is administration's, its 404 included.
         let pages = tidegate_console::internal::routes_framed_by(move |inbox| inboxes.origins(inbox));
-        let routes = routes.merge(pages).fallback_service(channels.routes_before(http::router(api.clone())));
+        let administration = http::router(api.clone());
+        let routes = match &wire {
+            Some(link) => routes.route("/readyz", link.check_ready(axum::routing::any_service(administration.clone()))),
+            None => routes,
+        };
+        let routes = provisioner.hold_at_start(routes.merge(pages).fallback_service(channels.routes_before(administration)));
         let routes = if applier.is_none() { tidegate_console::internal::mark_as_demonstration(routes) } else { routes };
         let routes = match cells.first().cluster() {
             Some(cluster) => listener::after_catching_up(routes, cluster.clone(), caught_up),
@@ -460,7 +496,7 @@ impl Server {
         let admission = Admission::start(parts.http)?;
         admission.export(cells.first().gauges());
         let public_url = listener::public_url(&admission);
-        let sign_ins = MailSignIns::new(&resources, audit.clone(), &secret, public_url, (listener::is_tls(&admission), address));
+        let sign_ins = MailSignIns::new(&resources, audit.clone(), signing, public_url, (listener::is_tls(&admission), address));
         tidegate_router::internal::attach_mail_sign_in(&api, Arc::new(sign_ins));
         tidegate_router::internal::attach_mailer(&api, Arc::new(channels::account_mail::Mailboxes::new(&channels, public_url)));
         tidegate_router::internal::notify_absent_agents(&api, &jobs);
@@ -503,9 +539,13 @@ impl Server {
         })
     }
 
-    /// Resolves when an operator asks for a drain over the API.
+    /// Resolves when an operator asks for a drain over the API, or when the node must be started again. [`Self::drain`] then says why.
     pub async fn drain_requested(&self) {
-        self.drain_wanted.notified().await;
+        let Some(link) = &self.wire else { return self.drain_wanted.notified().await };
+        tokio::select! {
+            () = self.drain_wanted.notified() => {}
+            () = link.carrier.secrets.restart_needed() => {}
+        }
     }
 
     /// Base address for clients.
@@ -536,11 +576,14 @@ impl Server {
         token.map_err(|error| anyhow::anyhow!("an agent's token could not be signed: {error:?}").into())
     }
 
-    /// Refuses new calls and waits for those in progress, for at most their `drain_s`. It waits only once, so dropping the future
-    /// lets [`Self::drain`] end them at once.
+    /// Refuses new calls and waits for those in progress, for at most their `drain_s`. Meanwhile `/readyz` fails, and requests are
+    /// served for at least `http.drain_delay_s`. It waits only once, so dropping the future lets [`Self::drain`] stop at once.
     pub async fn finish_calls(&self) {
-        self.features.pause().await;
-        self.channels.finish().await;
+        let calls = async {
+            self.features.pause().await;
+            self.channels.finish().await;
+        };
+        tokio::join!(tidegate_listener::internal::announce_drain(&self.admission), calls);
     }
 
     /// Goes down gracefully: calls finish, clients are told, what was taken is decided and answered, a snapshot is written.
@@ -570,6 +613,7 @@ impl Server {
         if let Some(forwarder) = &self.forwarder {
             forwarder.drain().await;
         }
+        let restart = self.wire.as_ref().map_or(Ok(()), |link| link.carrier.secrets.check_restart());
         if let Some(wire) = self.wire {
             wire.leave().await;
         }
@@ -577,22 +621,23 @@ impl Server {
         if let Some(tracker) = self.tracker {
             tracker.refresh().await;
         }
+        restart?;
         served.context("the server panicked")?.context("the listener failed")?;
         drained.context("the node could not drain")?;
         Ok(())
     }
 }
 
-/// Starts the cells, each in its directory; with the way to the other nodes, where there are any.
+/// Starts the cells, each in its directory.
 async fn start_cells(
     configs: Vec<NodeBuilder>,
-    membership: Option<&Membership>,
+    membership: Option<(&Membership, &cluster::Link)>,
     sealed: bool,
     dir: &Path,
     history: &history::Running,
     names: &Arc<Names>,
     documents: &Arc<Documents>,
-) -> anyhow::Result<(Cells, Option<cluster::Link>)> {
+) -> anyhow::Result<Cells> {
     let mut cells = Vec::new();
     for ((cell, config), follower) in (1..).map(CellId).zip(configs).zip(history.history.followers()) {
         let home = data_dir::of(dir, cell);
@@ -606,12 +651,12 @@ async fn start_cells(
         }
         cells.push((config.with_keys(keys).map_cell(|cell| cell.with_follower(names.before(follower))), disk));
     }
-    if let Some(membership) = membership {
-        return cluster::join(membership, cells, dir).await.map(|(cells, wire)| (cells, Some(wire)));
+    if let Some((membership, link)) = membership {
+        return cluster::join(membership, link, cells, dir).await;
     }
     let Ok([(config, disk)]) = <[_; 1]>::try_from(cells) else { anyhow::bail!("a standalone node has one cell") };
     let node = tidegate_listener::internal::start_cell(config, disk).await.context("the node did not start")?;
-    Ok((node.into(), None))
+    Ok(node.into())
 }
 
 async fn start_files(cells: &Cells, limits: BlobLimits, dir: &Path) -> anyhow::Result<Vec<Files>> {

@@ -6,13 +6,19 @@
 use crate::config::Checked;
 use crate::shards::{Change, ChangeError, Directory, Shards, State};
 use anyhow::Context;
+use axum::Router;
+use axum::extract::Request;
+use axum::http::StatusCode;
+use axum::middleware::{Next, from_fn};
+use axum::response::IntoResponse;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_ai_agents::internal::AiConfig;
+use tidegate_http::Problem;
 use tidegate_model::internal::ShardId;
-use tidegate_model::{CellId, TenantId};
+use tidegate_model::{CellId, Millis, TenantId};
 use tidegate_router::internal::create_tenant_in;
 use tidegate_router::node::{Cells, NodeHandle, TenantConfig};
 use tokio::sync::watch;
@@ -32,6 +38,8 @@ pub(super) struct Provisioner {
     declared: Mutex<Arc<[Declared]>>,
     /// The file's tenants that this shard is known to have, with their policies.
     present: watch::Sender<BTreeSet<TenantId>>,
+    /// True until it has them all, or has waited [`WARN_AFTER`] for them. Never with one shard.
+    is_starting: watch::Sender<bool>,
 }
 
 /// The AI agents that this node runs.
@@ -57,7 +65,37 @@ pub(super) fn prefault_bytes(checked: &Checked, cell: CellId) -> u64 {
 
 impl Provisioner {
     pub(super) fn new(cells: &Cells, shards: Option<Arc<Shards>>) -> Arc<Self> {
-        Arc::new(Self { cells: cells.clone(), shards, declared: Mutex::default(), present: watch::Sender::default() })
+        let is_starting = watch::Sender::new(shards.as_ref().is_some_and(|shards| shards.layout().has_several_shards()));
+        Arc::new(Self { cells: cells.clone(), shards, declared: Mutex::default(), present: watch::Sender::default(), is_starting })
+    }
+
+    /// While the file's tenants are being created, the node is not ready, and does not call them unknown or unconfigured. Other
+    /// shards pass requests on to it all the same.
+    pub(super) fn hold_at_start(&self, routes: Router) -> Router {
+        let is_starting = self.is_starting.subscribe();
+        if !*is_starting.borrow() {
+            return routes;
+        }
+        routes.layer(from_fn(move |request: Request, next: Next| {
+            let is_starting = *is_starting.borrow();
+            let is_probe = request.uri().path() == "/readyz";
+            async move {
+                let response = next.run(request).await;
+                let is_early = match response.status() {
+                    StatusCode::NOT_FOUND | StatusCode::CONFLICT => is_starting,
+                    status => is_starting && is_probe && status.is_success(),
+                };
+                let busy = || Problem::of("busy", "the node is creating its tenants").after(Millis(250)).into_response();
+                if is_early { busy() } else { response }
+            }
+        }))
+    }
+
+    fn has_all(&self, shards: &Shards) -> bool {
+        let is_due = |tenant: &TenantId| {
+            shards.is_local(*tenant) && shards.locate(*tenant).move_number == 0 && !self.cells.is_deleted(*tenant)
+        };
+        shards.layout().tenants.keys().copied().filter(is_due).all(|tenant| self.present.borrow().contains(&tenant))
     }
 
     /// Takes a file's tenants, without creating any.
@@ -88,10 +126,15 @@ impl Provisioner {
         let (mut changes, mut failing_since, mut reported) = (shards.changes(), None, BTreeSet::new());
         while !shards.is_sharded() && changes.changed().await.is_ok() {}
         let mut missing = BTreeMap::new();
+        let mut ready_since = None;
         loop {
             self.warn_of_missing(shards, &mut missing);
             let failures = if self.cells.is_ready() { Some(self.pass(shards).await) } else { None };
-            if failures.as_ref().is_some_and(Vec::is_empty) {
+            if failures.is_some() && *self.is_starting.borrow() {
+                let has_waited = ready_since.get_or_insert_with(Instant::now).elapsed() > WARN_AFTER;
+                self.is_starting.send_replace(!has_waited && !self.has_all(shards));
+            }
+            if failures.as_ref().is_some_and(Vec::is_empty) && !*self.is_starting.borrow() {
                 (failing_since, reported) = (None, BTreeSet::new());
                 let _either = timeout(PAUSE.1, changes.changed()).await;
                 continue;

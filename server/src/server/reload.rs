@@ -97,6 +97,9 @@ impl Reloader {
             shards.check_reload(&cluster.layout).map_err(ReloadError::Refused)?;
         }
         let mut others = crate::listener::reload(&server.admission, &next.http).await.map_err(ReloadError::Refused)?;
+        if let Some((link, cluster)) = server.wire.as_ref().zip(next.cluster.as_ref()) {
+            others.extend(link.reload(cluster, &change).await.map_err(ReloadError::Halfway)?);
+        }
         self.apply(&change, &next, server).await.map_err(ReloadError::Halfway)?;
         let created = server.provisioner.declare(&next).await.map_err(ReloadError::Halfway)?;
         let ai = local_ai(self.current.ai.clone(), server.shards.as_deref().map(|shards| &**shards));

@@ -78,6 +78,8 @@ async fn open(dir: &Path, disk: RealDisk, keys: Keys) -> anyhow::Result<StoppedN
     let unnoted = note_erasures_for_the_history(dir, &keys);
     let cell = CellBuilder::default().with_retain(Retain::All).with_source(Arc::new(WithoutDowntime(SystemClock::new())));
     let node = NodeBuilder::new("tidegate".to_owned(), cell, Vec::new()).with_keys(Some(keys)).with_withholding(|_| true);
+    backup::epoch::begin_epoch(dir, &documents, Default::default())?;
+    let node = backup::epoch::with_restores(node, data_dir::FIRST, &documents, None);
     let cells = Cells::from(tidegate_listener::internal::start_cell(node, disk).await.context("the node did not start")?);
     let blobs: Arc<dyn Blobs> = Arc::new(FilesByCell::new(cells.clone(), start_files(&cells, BlobLimits::default(), dir).await?));
 
@@ -105,7 +107,7 @@ async fn open(dir: &Path, disk: RealDisk, keys: Keys) -> anyhow::Result<StoppedN
         forms: Arc::default(),
         caught_up: tokio::sync::watch::channel(true).1,
         public_url: None,
-        epoch: backup::token_epoch(dir, &documents)?,
+        epoch: backup::epoch::token_epoch(&documents),
         retention_clock: Arc::new(|| Timestamp(0)),
         cells,
         documents,

@@ -285,6 +285,18 @@ impl Directory {
     }
 }
 
+/// The shard of a stopped node.
+pub(crate) fn stored_shard(documents: &Documents) -> ShardId {
+    documents.get::<OwnShard>(NODE, "").map_or(ShardId::FIRST, |stored| stored.0)
+}
+
+/// The tenants that a stopped node's rows place in other shards. One that is moving may be arriving here.
+pub(crate) fn tenants_elsewhere(documents: &Documents) -> BTreeSet<TenantId> {
+    let own = stored_shard(documents);
+    let rows = Table::of(documents_of_kinds(documents, &[ROW]), 0).rows.into_values();
+    rows.filter(|row| row.entry.shard != own && !matches!(row.entry.state, State::Moving { .. })).map(|row| row.tenant).collect()
+}
+
 impl Table {
     fn of(objects: Vec<Object>, changes: u64) -> Self {
         let rows = objects.iter().filter_map(|object| serde_json::from_slice::<Row>(&object.body).ok());

@@ -80,7 +80,8 @@ impl Shards {
             let copy = |shard: ShardId| async move {
                 let node = self.any_node_of(shard, turn)?;
                 self.follow(node).await?;
-                if self.own().is_some() {
+                // An edge keeps only the directory, and so does a restored node before its cells start.
+                if self.data.get().is_some() {
                     self.pull(node, Set::Tokens).await?;
                     self.pull(node, Set::Documents).await?;
                 }

@@ -13,7 +13,7 @@ mod sets;
 mod writer;
 
 pub(crate) use crate::config::{PublicName, Shard};
-pub(crate) use directory::Directory;
+pub(crate) use directory::{Directory, stored_shard, tenants_elsewhere};
 pub(crate) use rows::{Change, ChangeError, Entry, State};
 
 use crate::cluster::{self, Carrier, Link};
@@ -255,7 +255,7 @@ impl Shards {
         let clusters = cells.all().iter().filter_map(NodeHandle::cluster);
         let load = load.lock().rates.iter().map(|rate| rate.round() as u64).collect();
         Some(Report {
-            ready: cells.is_ready(),
+            ready: cells.is_ready() && self.carrier.secrets.why_unready().is_none(),
             release: env!("CARGO_PKG_VERSION").to_owned(),
             leads: clusters.filter(|cluster| cluster.leads()).map(|cluster| cluster.cell()).collect(),
             load,

@@ -79,6 +79,11 @@ pub(crate) enum Change {
         move_number: u32,
     },
     Delete,
+    /// A restored shard has copies of a tenant that had left it, in the cell `home`.
+    AddLeftover {
+        shard: ShardId,
+        home: CellId,
+    },
 }
 
 /// Why a change was not made.
@@ -191,6 +196,9 @@ impl Change {
             // A repeat. The entry's shard says how the move has ended.
             (Self::FinishMove { move_number, .. } | Self::AbortMove { move_number }, State::Active) if move_number == number => {}
             (Self::EndMove { move_number }, State::Active | State::Deleted) if move_number == number => entry.leftover = None,
+            (Self::AddLeftover { shard, home }, State::Active) if shard != entry.shard && entry.leftover.is_none() => {
+                entry.leftover = Some((shard, home));
+            }
             (Self::Delete, State::Active | State::Deleted) => (entry.state, names) = (State::Deleted, BTreeSet::new()),
             _ => return Err(ChangeError::Conflict(entry)),
         }

@@ -65,8 +65,9 @@ pub fn run(command: &Cluster, environment: &Environment, lang: Lang) -> Result<(
         Cluster::Rebuild { data_dir } => {
             tidegate_server::backup::rebuild(data_dir, tidegate_server::cluster::entropy()?).map_err(Failure::Input)?;
             say(lang.say(
-                "this node is now the only voter; start it, and start the other nodes with empty data directories",
-                "该节点现为唯一的投票节点；请启动它，并用空的数据目录启动其余节点",
+                "this node is now the only voter; start it, and start the other nodes with empty data directories. With a PostgreSQL \
+                 history, run `tidegate history rewind` first",
+                "该节点现为唯一的投票节点；请启动它，并用空的数据目录启动其余节点。如使用 PostgreSQL 历史库，请先运行 `tidegate history rewind`",
             ))
         }
         Cluster::Drain { at, json } => {
@@ -178,7 +179,14 @@ fn status(at: &Asked, as_json: bool, lang: Lang) -> Result<(), Failure> {
              data, see `tidegate cluster rebuild`",
         ));
     }
-    shards::check(&answer)
+    shards::check(&answer)?;
+    if answer["history_stopped"] == true {
+        return Err(Failure::check(
+            "the history has stopped, because its database is newer than the log; after a restore or a rebuild, stop this node and run \
+             `tidegate history rewind`",
+        ));
+    }
+    Ok(())
 }
 
 fn line(node: &Value, lang: Lang) -> String {

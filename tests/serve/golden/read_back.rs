@@ -86,16 +86,56 @@ async fn format_3_opens_on_a_cluster() {
     read_back(Path::new(FORMAT_3), "cluster").await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn format_1_grows_from_one_node_to_three() {
+    read_back_on(Path::new(FORMAT_1), "node", 3).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn format_2_grows_from_one_node_to_three() {
+    read_back_on(Path::new(FORMAT_2), "node", 3).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn format_3_grows_from_one_node_to_three() {
+    read_back_on(Path::new(FORMAT_3), "node", 3).await;
+}
+
+/// Gives all nodes the first one's configuration, with a new cluster's tables.
+fn list_nodes(site: &Deployment) {
+    let own = std::fs::read_to_string(site.dir().join("node1.toml")).expect("a configuration");
+    let listed = |name: &String| {
+        let key = &site.run_json(&format!("cluster keys {name} --json"))[0]["key"];
+        format!("[[cluster.node]]\nname = \"{name}\"\naddress = \"\"\nkeys = [{key}]\n")
+    };
+    let list: String = site.names.iter().map(listed).collect();
+    std::fs::write(site.dir().join("cluster.secret"), "7".repeat(64)).expect("written");
+    for name in &site.names {
+        let files = format!("certificate = \"{name}.crt\"\nprivate_key = \"{name}.key\"\nsecret_file = \"cluster.secret\"");
+        let text = format!("{own}\n[cluster]\nname = \"grown\"\n{files}\n{list}");
+        std::fs::write(site.dir().join(format!("{name}.toml")), text).expect("written");
+    }
+}
+
 pub async fn read_back(dir: &Path, name: &str) {
+    read_back_on(dir, name, 0).await;
+}
+
+/// Adds empty nodes if fewer than `nodes` were recorded.
+async fn read_back_on(dir: &Path, name: &str, nodes: usize) {
     let json = std::fs::read(dir.join(format!("{name}.json"))).expect("a recording");
     let recording: Recording = serde_json::from_slice(&json).expect("JSON");
-    let mut site = Deployment::new(env!("CARGO_BIN_EXE_tidegate").into(), recording.audit.len()).await;
+    let mut site = Deployment::new(env!("CARGO_BIN_EXE_tidegate").into(), recording.audit.len().max(nodes)).await;
     let archive = dir.join(format!("{name}.tar.gz"));
     output(Command::new("tar").args(["--no-same-owner", "--touch", "-xzf"]).arg(archive).arg("-C").arg(site.dir()));
     for (command, recorded) in &recording.commands {
         matches(recorded, &site.run_json(command)).unwrap_or_else(|difference| panic!("tidegate {command}: {difference}"));
     }
-    verify_journals(&site);
+    if nodes > recording.audit.len() {
+        list_nodes(&site);
+    } else {
+        verify_journals(&site);
+    }
 
     // These stand where the recorded items stood. A node that lost its cursor would pull them.
     for item in 0..recording.wecom_items {
@@ -155,12 +195,13 @@ pub(super) fn matches(recorded: &Value, actual: &Value) -> Result<(), String> {
 async fn compare(site: &Deployment, at: usize, recording: &Recording) {
     let name = &site.names[at];
     let status = site.until(at, "/v1/status", |_| true).await;
-    assert!(status["start"]["snapshot"].is_u64(), "{name} did not start from its snapshot: {}", status["start"]);
+    if let Some(audit) = recording.audit.get(at) {
+        assert!(status["start"]["snapshot"].is_u64(), "{name} did not start from its snapshot: {}", status["start"]);
+        site.read(at, &format!("/v1/audit?limit={}", audit.len()), |actual| matches(&json!(audit), &actual["records"])).await;
+    }
     for (path, recorded) in &recording.responses {
         site.read(at, path, |actual| matches(recorded, actual)).await;
     }
-    let audit = &recording.audit[at];
-    site.read(at, &format!("/v1/audit?limit={}", audit.len()), |actual| matches(&json!(audit), &actual["records"])).await;
     let last = &recording.events.last().expect("events")["id"];
     let events = site.events(at, |event| event["id"] == *last);
     matches(&json!(recording.events), &json!(events)).unwrap_or_else(|difference| panic!("{name}: events{difference}"));

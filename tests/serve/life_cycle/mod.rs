@@ -22,8 +22,9 @@ const SOURCE: &str = "s1a";
 const TARGET: &str = "s2a";
 
 /// The kinds that take no marker, each with the reason why it holds no free text.
-const WITHOUT_TEXT: [(Kind, &str); 19] = [
+const WITHOUT_TEXT: [(Kind, &str); 20] = [
     (kinds::DESK_EPOCH, "a random number"),
+    (kinds::RESTORE, "times and entry numbers"),
     (kinds::CUSTOMER_BLOCK, "an empty record under a keyed hash"),
     (kinds::CUSTOMER_FORMER_HANDLE, "the ids of records under a keyed hash"),
     (kinds::TOKEN_CREATOR, "the name of a token or a session, which the audit log has too"),

@@ -158,6 +158,22 @@ impl Stand {
         format!("{list}{tenants}\n{}", self.plan.more)
     }
 
+    /// Starts a node without its `[cluster]` tables, until the files are written again.
+    pub(crate) fn start_alone(&mut self, name: &str) {
+        let file = self.path(&format!("{name}.toml"));
+        let text = std::fs::read_to_string(&file).expect("a configuration");
+        if let Some((before, rest)) = text.split_once("[cluster]") {
+            std::fs::write(file, format!("{before}{}", &rest[rest.find("[[tenant]]").expect("a tenant")..])).expect("written");
+        }
+        self.restart(name);
+    }
+
+    /// Runs `tidegate WORDS` ; a word `@NAME` is that file of the stand.
+    pub(crate) fn run(&self, words: &str) -> crate::support::run::Ran {
+        let in_directory = |word: &str| word.strip_prefix('@').map_or(word.into(), |name| self.path(name).into_os_string());
+        tidegate(words.split(' ').map(in_directory))
+    }
+
     /// How a node is started.
     pub(crate) fn serve(&self, name: &str) -> Serve {
         Serve::at(&self.path(name), &self.address(name)).arg("-c").arg(self.path(&format!("{name}.toml")))

@@ -72,3 +72,35 @@ A selector cannot change, so shard 1 keeps the chart's own name and the others h
 {{- end }}
 {{- toJson $sets }}
 {{- end }}
+
+{{- define "tidegate.image" -}}
+{{- $repository := required "set image.repository to an image built from packaging/container/Containerfile" .Values.image.repository -}}
+image: "{{ $repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+{{- end }}
+
+{{- define "tidegate.pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+tolerations: {{ toJson .Values.tolerations }}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+{{- end }}
+
+{{/* The claims that hold backups as a JSON object, by the name of their directory in /mnt. */}}
+{{- define "tidegate.backupClaims" -}}
+{{- $claims := dict }}
+{{- with (.Values.backup).claim }}{{ $_ := set $claims "backup" . }}{{ end }}
+{{- with (.Values.backup).keysClaim }}{{ $_ := set $claims "keys" . }}{{ end }}
+{{- toJson $claims }}
+{{- end }}

@@ -51,4 +51,7 @@ data:
     {{- end }}
     {{- end }}
     {{- end }}
-  {{- merge (dict "policy.toml" .Values.policy) .Values.files | toYaml | nindent 2 }}
+  {{- $files := merge (dict "policy.toml" .Values.policy) .Values.files }}
+  {{- toYaml $files | nindent 2 }}
+  # The pods reload when this changes.
+  files.sha256: {{ toJson $files | sha256sum | quote }}

@@ -18,9 +18,9 @@ spec:
   ports:
     - { name: http, port: {{ .Values.service.port }}, targetPort: http }
 {{- range $set := $sets }}
-{{- if and .id (or $.Values.shards .publicUrl) }}
+{{- if and .id (or $.Values.shards .publicUrl ($.Values.backup).schedule) }}
 ---
-# One shard's nodes, for the Ingress behind its publicUrl.
+# One shard's nodes, for the Ingress behind its publicUrl and for backups.
 apiVersion: v1
 kind: Service
 metadata:

@@ -11,6 +11,7 @@ mod access;
 mod agents;
 mod assignments;
 pub(crate) mod audit;
+pub(crate) mod backups;
 mod checks;
 mod conditions;
 mod conversations;
@@ -140,6 +141,7 @@ struct Inner {
     mounted: parking_lot::Mutex<Vec<Arc<tidegate_feature::internal::Endpoint>>>,
     features: OnceLock<Box<dyn removals::FeatureRecords>>,
     moves: OnceLock<Arc<dyn moves::TenantMoves>>,
+    backups: OnceLock<Arc<dyn backups::Backups>>,
     drills: OnceLock<Vec<TenantId>>,
     /// Those whose quotas allow drills now.
     drills_allowed: Mutex<std::collections::BTreeSet<TenantId>>,
@@ -196,6 +198,7 @@ impl Api {
             mounted: parking_lot::Mutex::default(),
             features: OnceLock::new(),
             moves: OnceLock::new(),
+            backups: OnceLock::new(),
             drills: OnceLock::new(),
             drills_allowed: Mutex::default(),
             history: OnceLock::new(),

@@ -5,6 +5,7 @@ use super::op::{Declare, Op, delete, get, post};
 use super::request::{Asked, Sent};
 use super::{Api, checks, shape};
 use axum::Json;
+use axum::body::Body;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
@@ -19,6 +20,8 @@ use utoipa::ToSchema;
 
 const PATH: &str = "/v1/tenants/{tenant}/move";
 const BODY_BYTES_MAX: usize = 1_024;
+const RESTORE_BYTES_MAX: usize = 3 << 20;
+const BINARY: &str = "application/octet-stream";
 
 /// Moves between shards.
 pub trait TenantMoves: Send + Sync {
@@ -30,6 +33,19 @@ pub trait TenantMoves: Send + Sync {
     fn cancel(&self, tenant: TenantId) -> BoxFuture<Result<TenantMove, Problem>>;
     /// Moves that would even out the shards' load.
     fn plan(&self) -> BoxFuture<Result<RebalancePlan, Problem>>;
+    /// Takes one request of `tidegate restore --tenant`.
+    fn restore(&self, tenant: TenantId, message: Vec<u8>) -> BoxFuture<Result<TenantRestore, Problem>>;
+}
+
+/// How the restore of a tenant stands.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct TenantRestore {
+    /// The shard that takes the tenant.
+    pub shard: u32,
+    /// Its cell there.
+    pub cell: u32,
+    /// Whether the last piece is still being stored.
+    pub pending: bool,
 }
 
 /// Where a tenant is, and how far its move has come.
@@ -158,6 +174,15 @@ pub(super) fn operations() -> Vec<Op> {
             .needs(Permission::Drain)
             .answers::<TenantMove>(200, "The tenant is not moving.")
             .problems(&problems),
+        post("/v1/restores/{tenant}", restore)
+            .audited("tenant.restore")
+            .named("node", "restoreTenant", "Send a piece of a tenant from a backup to the shard that has lost it")
+            .says("Only for `tidegate restore --tenant`. The form of the body may change with each release.")
+            .needs(Permission::Drain)
+            .reads_text(&[BINARY], shape::any_text())
+            .answers::<TenantRestore>(200, "The piece was taken.")
+            .problems(&problems)
+            .problems(&["wrong-state"]),
         get("/v1/rebalance", plan)
             .named("node", "planRebalance", "Propose moves that even out the shards' load")
             .says("Nothing is moved. Tenants stay in their region.")
@@ -193,6 +218,14 @@ async fn cancel(Path(tenant): Path<String>, asked: Asked) -> Result<Json<TenantM
     asked.node_wide()?;
     let tenant = TenantId(checks::id("tenant", &tenant)?);
     attached(&asked.api)?.cancel(tenant).await.map(Json)
+}
+
+async fn restore(Path(tenant): Path<String>, asked: Asked, body: Body) -> Result<Json<TenantRestore>, Problem> {
+    asked.node_wide()?;
+    let tenant = TenantId(checks::id("tenant", &tenant)?);
+    checks::content_type(&asked.headers, &[BINARY])?;
+    let message = checks::body(&asked.headers, body, RESTORE_BYTES_MAX).await?;
+    attached(&asked.api)?.restore(tenant, message.into()).await.map(Json)
 }
 
 async fn plan(asked: Asked) -> Result<Json<RebalancePlan>, Problem> {

@@ -59,6 +59,7 @@ pub(super) fn all() -> Vec<Op> {
     ops.push(super::what_if::operation());
     ops.extend(super::mail_sign_in::operations());
     ops.extend(super::moves::operations());
+    ops.extend(super::backups::operations());
     ops.extend(events());
     ops.extend(guarded());
     ops.push(super::tenant_audit::operation());

@@ -118,6 +118,7 @@ pub(super) async fn status(asked: Asked) -> Result<Json<Value>, Problem> {
     asked.node_wide()?;
     let mut shown = document(asked.api.cells()).await;
     shown["jobs"] = json!(asked.api.inner.jobs.as_ref().map(|jobs| jobs.statuses()).unwrap_or_default());
+    shown["history_stopped"] = json!(asked.api.history().is_some_and(tidegate_history::internal::is_foreign));
     // To be noted elsewhere: a chain alone does not see its own end cut off.
     shown["audit"] = json!(asked.api.security().map(|security| security.audit.head().to_string()));
     if let (Some(all), Some(Value::Object(more))) = (shown.as_object_mut(), asked.api.people().sharded().map(|it| it.status())) {

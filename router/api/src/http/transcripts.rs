@@ -14,8 +14,9 @@ use tidegate_http::Problem;
 use tidegate_model::annotation::{self, Annotation, Profile};
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
 use tidegate_model::internal::VoiceTranscript;
+use tidegate_model::internal::unavailable::is_placeholder;
 use tidegate_model::output::Item;
-use tidegate_model::port::{PortError, TranscriptItem};
+use tidegate_model::port::{Ingress, PortError, TranscriptItem};
 use tidegate_model::record::built_in_reasons;
 use tidegate_model::survey::Question;
 use tidegate_model::{Millis, ReasonName, Timestamp};
@@ -54,6 +55,9 @@ pub(super) struct TranscriptRow {
     /// True with `erased` when the item is older than the tenant's retention.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     expired: bool,
+    /// True with `other` when the item cannot be read now, because the history is down. Then `at_ms` may be a later item's.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    unavailable: bool,
     /// With `peak_offer`: `callback`, `message` or both.
     #[serde(skip_serializing_if = "Option::is_none")]
     offers: Option<Vec<&'static str>>,
@@ -311,7 +315,11 @@ pub(super) async fn page(
     is_as_written: bool,
 ) -> Result<TranscriptPage, Problem> {
     let names = Names::read(api, tenant).await.unwrap_or_default();
-    let items = match api.node(tenant).any_transcript(tenant, id, after, max).await {
+    let read = match api.node(tenant).transcript(tenant, id, after, max).await {
+        Err(PortError::Unknown) => api.node(tenant).any_transcript(tenant, id, after, max).await,
+        read => read,
+    };
+    let items = match read {
         Ok(items) => items,
         Err(PortError::Unknown) => return Err(Problem::unknown_conversation()),
         Err(error) => return Err(Problem::of_port(&error)),
@@ -381,6 +389,7 @@ fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
         file: None,
         erased: item.is_erased(),
         expired: false,
+        unavailable: is_placeholder(item),
         offers: None,
         exit: None,
         reason: None,

@@ -57,6 +57,7 @@ pub(crate) struct Apply {
     until: Seq,
     /// Tenants that a new leader creates when the log does not know them.
     seeds: Vec<TenantSeed>,
+    restore: Option<super::restore::Restore>,
     /// Where a state comes from when the log has been let go.
     vault: Arc<dyn Vault>,
     /// The state could not be loaded, or differs from the others': nothing is decided on it.
@@ -148,7 +149,23 @@ impl Apply {
         let snapshots =
             Due { entries: config.snapshot_entries, bytes: config.snapshot_bytes, since_entries: 0, since_bytes: 0, on: on_disk };
         let seeds = config.tenants.clone();
-        Self { shared, machines, steps, queries, egress, doors, unanswered, snapshots, last, until, seeds, vault, void: false }
+        let restore = config.restore.clone();
+        Self {
+            shared,
+            machines,
+            steps,
+            queries,
+            egress,
+            doors,
+            unanswered,
+            snapshots,
+            last,
+            until,
+            seeds,
+            restore,
+            vault,
+            void: false,
+        }
     }
 
     /// The thread; ends when the proposer has closed the ring and everything in it is decided.
@@ -219,12 +236,14 @@ impl Apply {
             // What it would propose and let out comes from a state that is not the others'.
             return;
         }
+        let restore = self.restore.as_ref().filter(|restore| self.last.seq <= restore.end);
         let accession = begins.then(|| {
             let gap = self.shared.clock.lead(self.last.at);
-            let first = leader_term::first_entries(&self.seeds, &self.machines, term, gap, self.shared.node.is_none());
+            let first = leader_term::first_entries(&self.seeds, restore, &self.machines, term, gap, self.shared.node.is_none());
             Accession { term, next: Seq(self.last.seq.0 + 1), first }
         });
-        let effects = leader_term::open_effects(&self.machines);
+        let mut effects = leader_term::open_effects(&self.machines);
+        effects.retain(|(tenant, _)| !restore.is_some_and(|restore| restore.has_departed(*tenant)));
         self.change(Change::Lead { term, effects, accession });
     }
 

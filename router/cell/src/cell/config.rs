@@ -6,6 +6,7 @@
 
 use super::follow::Follower;
 use super::prepare::{FetchKey, FindNumber, Lookup};
+use super::restore::Restore;
 use super::tap::{EntryTap, PassageTap};
 use crate::gauge::Gauges;
 use crate::log_time::{ClockLimits, ClockMode, ClockSource, SystemClock};
@@ -73,6 +74,7 @@ pub struct CellBuilder {
     pub(crate) find_number: Option<FindNumber>,
     pub(crate) fetch_key: Option<FetchKey>,
     pub(crate) follower: Option<Arc<dyn Follower>>,
+    pub(crate) restore: Option<Restore>,
 }
 
 impl Default for CellBuilder {
@@ -109,6 +111,7 @@ impl Default for CellBuilder {
             find_number: None,
             fetch_key: None,
             follower: None,
+            restore: None,
         }
     }
 }
@@ -205,6 +208,11 @@ impl CellBuilder {
     /// The read model that follows the log.
     pub fn with_follower(self, follower: Arc<dyn Follower>) -> Self {
         Self { follower: Some(follower), ..self }
+    }
+
+    /// The last restore of the cell's log.
+    pub fn with_restore(self, restore: Option<Restore>) -> Self {
+        Self { restore, ..self }
     }
 
     /// Where time comes from.

@@ -539,6 +539,11 @@ pub fn submit_in_term(cell: &CellHandle, term: Term, tenant: TenantId, input: &I
     Submitted::new(front.clone(), front.submit(tenant, input, Answered::Decided, Some(term)))
 }
 
+/// Every conversation of which the log has items, in no order. O(conversations).
+pub fn logged_conversations(cell: &CellHandle) -> Vec<(TenantId, ConversationId)> {
+    cell.shared().transcripts.conversations()
+}
+
 /// The hash of the active policy of each tenant that is here and has one, in one query. O(tenants).
 pub fn policy_hashes(cell: &CellHandle) -> impl Future<Output = Result<BTreeMap<TenantId, [u8; 32]>, PortError>> + Send + use<> {
     let (sender, receiver) = tokio::sync::oneshot::channel();

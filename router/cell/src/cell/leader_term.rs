@@ -11,6 +11,7 @@
 use super::batch::Committed;
 use super::config::TenantSeed;
 use super::machines::Machines;
+use super::restore::Restore;
 use std::collections::BTreeSet;
 use tidegate_core::SEM_VERSION;
 use tidegate_model::codec;
@@ -57,8 +58,15 @@ pub(crate) struct Accession {
 
 /// The cell's own first entries of a term: the term to every tenant, tenants that the log does not know, and, when the node is `alone`, this
 /// release's version of the deciding code. Among several it is raised once all of them know it (`tidegate_cluster`).
-pub(crate) fn first_entries(seeds: &[TenantSeed], machines: &Machines, term: Term, gap: Millis, alone: bool) -> Vec<Vec<u8>> {
-    let mut entries = Vec::new();
+pub(crate) fn first_entries(
+    seeds: &[TenantSeed],
+    restore: Option<&Restore>,
+    machines: &Machines,
+    term: Term,
+    gap: Millis,
+    alone: bool,
+) -> Vec<Vec<u8>> {
+    let mut entries = restore.map(|restore| restore.entries(machines)).unwrap_or_default();
     let mut add = |tenant, input: &Input<'_>| {
         let mut bytes = Vec::new();
         codec::encode(&mut bytes, tenant, input);

@@ -11,6 +11,7 @@
 
 use super::apply::Last;
 use super::machines::Machines;
+use crate::transcript::Transcripts;
 use tidegate_core::{Guard, Tenant};
 use tidegate_model::{NodeId, Seq, TenantId, Term, Timestamp};
 
@@ -130,6 +131,32 @@ pub(crate) fn read_tenant(bytes: &[u8], only: TenantId, guard: Guard) -> Result<
 /// The machines in a snapshot, for a replay outside a cell.
 pub fn tenants(bytes: &[u8]) -> Result<Vec<Tenant>, StateError> {
     Ok(read_state(bytes, Machines::guard())?.machines.into_tenants())
+}
+
+/// A snapshot as `node` would have written it from a copy of the log. The copy goes on behind `resume`, and `place` gives each
+/// position in it.
+pub fn relocate_snapshot(
+    bytes: &[u8],
+    node: NodeId,
+    resume: u64,
+    place: &mut dyn FnMut(u64) -> u64,
+) -> Result<Vec<u8>, StateError> {
+    let old = read_state(bytes, Machines::guard())?;
+    let index = Transcripts::detached();
+    let index_at = bytes.len() - old.index.len();
+    index.restore(old.index, None).map_err(|error| StateError { at: index_at, what: error.to_string() })?;
+    index.relocate(place);
+    let unanswered = old.unanswered.into_iter().map(|owed| Unanswered { position: place(owed.position), ..owed });
+    let mut new = Vec::with_capacity(bytes.len());
+    state(&mut new, node, &old.machines, Last { resume, ..old.last }, old.term, unanswered);
+    index.snapshot(&mut new);
+    Ok(new)
+}
+
+/// The term and the log time of a snapshot's last entry.
+pub fn snapshot_time(bytes: &[u8]) -> Result<(Term, Timestamp), StateError> {
+    let head = Reader { bytes, at: 0 }.head()?;
+    Ok((head.term, head.last.at))
 }
 
 /// What a snapshot says first.

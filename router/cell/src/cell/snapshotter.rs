@@ -263,7 +263,7 @@ impl<D: Disk> DiskVault<D> {
         if let Some(last) = last {
             snapshots::state(&mut bytes, self.node, &machines, last, seen.max(term), unanswered.into_iter());
         }
-        transcripts.evict(stored_before, CONVERSATIONS_KEPT, |tenant| machines.get(tenant).is_some_and(is_unshared));
+        transcripts.evict(stored_before, CONVERSATIONS_KEPT, |tenant| !machines.get(tenant).is_some_and(is_unshared));
         transcripts
             .remove_tenants(|tenant| machines.get(tenant).is_some_and(|machine| machine.is_deleted() || has_left_shard(machine)));
         drop(machines);
@@ -339,7 +339,7 @@ pub(crate) fn run(
                     looks += 1;
                     if looks.is_multiple_of(EVICT_EVERY) {
                         let index = &shared.transcripts;
-                        index.evict(shared.stored_before(), CONVERSATIONS_KEPT, |tenant| !index.is_shared(tenant));
+                        index.evict(shared.stored_before(), CONVERSATIONS_KEPT, |tenant| index.is_shared(tenant));
                     }
                 }
             },

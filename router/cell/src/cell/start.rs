@@ -187,7 +187,8 @@ fn run(
     let clock = LogClock::start(config.clock, config.clock_limits, config.source.clone(), found.last.map(|last| last.at));
     let gap = clock.gap();
     let term = leads.unwrap_or(found.term);
-    let first = leads.map(|term| leader_term::first_entries(&config.tenants, &found.machines, term, gap, true));
+    let restore = config.restore.as_ref().filter(|restore| found.reached() <= restore.end);
+    let first = leads.map(|term| leader_term::first_entries(&config.tenants, restore, &found.machines, term, gap, true));
     let created = config.tenants.iter().map(|seed| seed.id);
     let (front, rings) = Front::new(&config, found.machines.iter().map(|(id, _)| id).chain(created));
     if leads.is_none() {

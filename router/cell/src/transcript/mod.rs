@@ -357,6 +357,15 @@ impl Transcripts {
         }
     }
 
+    /// Replaces every position in the log by the one that `place` gives.
+    pub(crate) fn relocate(&self, place: &mut dyn FnMut(u64) -> u64) {
+        for shard in &self.shards {
+            for thread in shard.write().unwrap_or_else(PoisonError::into_inner).values_mut() {
+                *thread = thread.relocated(place(thread.touched()), place);
+            }
+        }
+    }
+
     pub(crate) fn clear(&self) {
         for shard in &self.shards {
             shard.write().unwrap_or_else(PoisonError::into_inner).clear();

@@ -322,9 +322,14 @@ impl Thread {
     /// The same items as they are known on a replica that was given them with a snapshot: their bodies stand in the logs of others,
     /// and the thread lives as if its newest entry stood at `here`. O(items).
     pub fn elsewhere(&self, here: u64) -> Self {
+        self.relocated(here, &mut |_| ELSEWHERE)
+    }
+
+    /// The same items with their newest entry at `here`, and each body where `place` says. O(items).
+    pub fn relocated(&self, here: u64, place: &mut dyn FnMut(u64) -> u64) -> Self {
         let mut thread = Self::default();
         for Found { n, at, item, position } in self.after(0, usize::MAX) {
-            let body = position.map(|_| ELSEWHERE);
+            let body = position.map(&mut *place);
             thread.push(&Added { conversation: ConversationId::NONE, n, at, item, entry: here, body });
         }
         thread
@@ -341,6 +346,11 @@ impl Thread {
         let bound =
             self.after(0, usize::MAX).into_iter().rfind(|found| matches!(found.item, Item::Began { .. } | Item::Ended { .. }));
         bound.is_some_and(|found| matches!(found.item, Item::Began { .. }))
+    }
+
+    /// Whether it has every item from number 1 on, so that no other cell gave an earlier one. O(items).
+    pub fn is_whole(&self) -> bool {
+        self.first == 1 && self.after(0, usize::MAX).len() == self.head as usize
     }
 
     pub fn encode(&self, out: &mut Vec<u8>) {

@@ -175,7 +175,7 @@ impl Founding {
     /// False, and without a log, if [`Otherwise::Refuse`] finds that this node was never in the group.
     async fn start_replica(&self, otherwise: Otherwise) -> io::Result<bool> {
         let dir = self.log.documents.ordered().directory().join(RECORD_LOG);
-        let wire = Arc::new(RaftWire(Arc::clone(&self.cluster.inner.transport)));
+        let wire = Arc::new(RaftWire(Arc::clone(&self.cluster.inner.site.direct)));
         let config = config(self.cluster.me(), self.entropy);
         let place = dir.clone();
         let open = move || {
@@ -183,6 +183,7 @@ impl Founding {
             Node::open(RealDisk::open(&place).map_err(io::Error::other)?, wire, config).map_err(io::Error::other)
         };
         let (node, _) = blocking(open).await??;
+        self.cluster.inner.site.distance.apply(&node);
         let checkpoints = Checkpoints { log: Arc::downgrade(&self.log), cluster: Arc::downgrade(&self.cluster.inner) };
         let is_member = self
             .log
@@ -201,6 +202,7 @@ impl Founding {
         match started {
             Some(Ok(group)) => {
                 self.cluster.inner.transport.serve(ServiceId::RecordLog, Arc::new(node.clone()));
+                self.cluster.inner.site.record_log.get_or_init(|| node.clone());
                 Ok(self.log.replica.set((node, group)).is_ok())
             }
             None | Some(Err(tidegate_replica::StartError::Missing { .. })) => {

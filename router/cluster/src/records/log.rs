@@ -192,12 +192,12 @@ impl RecordLog {
                     && cluster.records_have_voters(own_vote.iter())
                     && let Ok(Index(index)) = group.read_barrier().await
                 {
-                    return self.has_applied(index, BARRIER_WAIT).await;
+                    return self.has_applied(index, cluster.at_distance(BARRIER_WAIT)).await;
                 }
                 sleep(LOOK).await;
             }
         };
-        timeout(BARRIER_WAIT, pass).await.unwrap_or(false)
+        timeout(cluster.at_distance(BARRIER_WAIT), pass).await.unwrap_or(false)
     }
 
     /// Applies the log until the replica ends.
@@ -285,7 +285,7 @@ impl RecordLog {
                     status = group.changed(status.change).await;
                 }
             };
-            let _or_by_an_election = timeout(HAND_OVER, hand_over).await;
+            let _or_by_an_election = timeout(cluster.at_distance(HAND_OVER), hand_over).await;
         }
         if let Err(error) = node.close().await {
             tracing::warn!("the record store: {error}");

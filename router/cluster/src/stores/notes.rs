@@ -16,7 +16,7 @@ use tidegate_model::ids::{AccountId, TenantId};
 use tidegate_model::port::BoxFuture;
 use tidegate_model::provider::{NOTE_BYTES_MAX, NoteError, Notes};
 use tidegate_store::object_files::ObjectFiles;
-use tidegate_store::replicated::{Name, Object, Version};
+use tidegate_store::replicated::{Name, Object, Shelf, Version};
 use tokio::time::sleep;
 
 /// Between two looks for a majority.
@@ -89,9 +89,9 @@ impl Cluster {
     }
 }
 
-impl Shared {
-    fn name(&self, tenant: TenantId, account: AccountId) -> Name {
-        Name { tenant, of: (self.series as u128) << 32 | name(tenant, account).of }
+impl Series {
+    fn name(self, tenant: TenantId, account: AccountId) -> Name {
+        Name { tenant, of: (self as u128) << 32 | name(tenant, account).of }
     }
 }
 
@@ -101,7 +101,7 @@ impl Notes for Shared {
     }
 
     fn read(&self, tenant: TenantId, account: AccountId) -> BoxFuture<Result<Option<Vec<u8>>, NoteError>> {
-        let (cluster, name) = (self.cluster.clone(), self.name(tenant, account));
+        let (cluster, name) = (self.cluster.clone(), self.series.name(tenant, account));
         let Some(reign) = self.reign else { return Box::pin(std::future::ready(Err(over()))) };
         Box::pin(async move {
             // To begin without a cursor that is there would cost days of pages: it waits for a majority instead.
@@ -126,7 +126,7 @@ impl Notes for Shared {
         // Counted as it is asked for: the last one stays, whichever arrives last.
         let revision = self.cluster.inner.depot.noted.fetch_add(1, Ordering::Relaxed);
         let version = Version { generation, is_grave: false, term: reign.0, revision };
-        let object = Object { name: self.name(tenant, account), owner: 0, version, body: note };
+        let object = Object { name: self.series.name(tenant, account), owner: 0, version, body: note };
         let cluster = self.cluster.clone();
         Box::pin(async move {
             let written = cluster.write_all(Kind::Notes, reign.0, vec![object], false).await;
@@ -135,10 +135,34 @@ impl Notes for Shared {
     }
 }
 
+/// Copies a standalone node's notes into the form of a cluster. Blocking.
+///
+/// # Errors
+/// A note cannot be read or written.
+pub fn replicate_notes(from: &Path, to: &Path) -> io::Result<()> {
+    let old = tidegate_store::files::open(from)?;
+    let new = ObjectFiles::open(to)?;
+    let name_of = |file: &str| {
+        let (stem, extension) = file.split_once('.')?;
+        let (tenant, account) = stem.split_once('-')?;
+        let series = match extension {
+            "note" => Series::Own,
+            "held" => Series::HeldReplies,
+            _ => return None,
+        };
+        Some(series.name(TenantId(tenant.parse().ok()?), AccountId(account.parse().ok()?)))
+    };
+    for file in old.names()? {
+        let Some(name) = name_of(&file) else { continue };
+        let Some(body) = tidegate_store::notes::read(&*old, &file)? else { continue };
+        new.keep(&[Object { name, owner: 0, version: Version { generation: 1, ..Version::default() }, body }])?;
+    }
+    Ok(())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tidegate_store::replicated::Shelf;
 
     #[test]
     fn the_newest_note_stays_and_is_there_after_a_restart() {

@@ -78,7 +78,7 @@ impl Cluster {
     }
 
     /// Copies one shelf from a majority, and from `first` before that.
-    async fn copy_from(&self, kind: Kind, first: Option<NodeId>) -> bool {
+    pub(super) async fn copy_from(&self, kind: Kind, first: Option<NodeId>) -> bool {
         let (voters, majority) = self.voters();
         let copy = move |peer| async move { self.take_over(peer, kind, self.inner.depot.shelf(kind)?).await };
         let copy_all = move |peer| async move {

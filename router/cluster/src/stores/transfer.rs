@@ -177,6 +177,20 @@ fn imported_document(document: Object, held: Option<&Object>) -> Option<Object> 
     }
 }
 
+/// Resolves once this node has every key, file, note, webhook, token and record that its shard had acknowledged before the call. Nothing
+/// without a majority.
+pub async fn catch_up_on_stores(cluster: &Cluster) -> Option<()> {
+    cluster.beside(Some(FIRST)).catch_up_on_documents(true).await.then_some(())?;
+    for cell in cluster.inner.site.cells().collect::<Option<Vec<_>>>()? {
+        for kind in [Kind::Keys, Kind::Notes, Kind::Hooks] {
+            (cell.inner.depot.shelf(kind).is_none() || cell.copy_from(kind, None).await).then_some(())?;
+        }
+        // After the keys: a file is stored only under a key that is here.
+        cell.catch_up_on_files().await?;
+    }
+    Some(())
+}
+
 /// What the leader of a tenant's home does in a move, in either shard. Every step gives nothing if it has no majority, and can be repeated.
 pub struct Transfer {
     home: Cluster,

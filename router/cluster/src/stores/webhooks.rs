@@ -7,6 +7,7 @@
 
 use super::Kind;
 use super::notes::NotesError;
+use crate::growth::GrowthError;
 use crate::messages::{Answer, Question};
 use crate::{Cluster, Reign};
 use std::collections::BTreeMap;
@@ -19,8 +20,8 @@ use tidegate_model::TenantId;
 use tidegate_model::port::BoxFuture;
 use tidegate_store::events::{Cursor, Event, EventNo, Events, Gap};
 use tidegate_store::object_files::ObjectFiles;
-use tidegate_store::replicated::{Name, Object, Version};
-use tidegate_store::webhook::{HOOKS_PER_TENANT_MAX, HookError, Kept, Part, Store, place_of};
+use tidegate_store::replicated::{Name, Object, Shelf, Version};
+use tidegate_store::webhook::{Files, HOOKS_PER_TENANT_MAX, HookError, Kept, Part, Store, Subscription, place_of};
 use tokio::time::{Instant, sleep};
 
 /// Events and bytes of records that one node gives another at once.
@@ -109,6 +110,24 @@ impl Common {
 /// There is no majority.
 pub async fn hooks_of(cluster: &Cluster, reign: Reign, tenant: TenantId) -> Result<(Vec<Kept>, u32), HookError> {
     Common { cluster: cluster.clone(), reign }.of(vec![tenant]).await
+}
+
+/// Copies a standalone node's subscriptions, cursors and dead letters into the form of a cluster.
+///
+/// # Errors
+/// One cannot be read or written.
+pub async fn replicate_hooks(from: &Path, to: &Path) -> Result<(), GrowthError> {
+    let (hooks, _) = Files::open(from, tokio::runtime::Handle::current())?.load().await?;
+    let new = ObjectFiles::open(to)?;
+    for Kept { id, subscription, standing, letters } in hooks {
+        let tenant = Subscription::decode(&subscription)?.tenant;
+        for (part, bytes) in [(Part::Subscription, Some(subscription)), (Part::Standing, standing), (Part::Letters, letters)] {
+            let version = Version { generation: 1, ..Version::default() };
+            let body = body(id, &bytes.unwrap_or_default());
+            new.keep(&[Object { name: name(tenant, place_of(id), part), owner: 0, version, body }])?;
+        }
+    }
+    Ok(())
 }
 
 impl Store for Common {

@@ -48,9 +48,13 @@ pub(super) enum Change {
     Clock {
         offset_ms: i64,
     },
+    SkipIds(u32),
     /// It is for whoever reads the log or the outputs.
     Report(Option<Output>),
 }
+
+const OFFERS_PER_SKIPPED_CONTACT: u64 = 2;
+const EFFECTS_PER_SKIPPED_CONTACT: u64 = 8;
 
 fn plan_names(bytes: &[u8]) -> Result<Change, Refusal> {
     let text = |name: &[u8]| String::from_utf8(name.to_vec()).ok().filter(|name| (1..=NAME_BYTES_MAX).contains(&name.len()));
@@ -82,6 +86,8 @@ impl Tenant {
             &Admin::Customer { change, customer, conversation } if self.version >= since::CUSTOMER_EVENTS => {
                 Ok(Change::Report(Some(Output::Customer { change, customer, conversation })))
             }
+            // No released version logs it, and a restored log may be at any of them.
+            Admin::SkipIds { contacts } => Ok(Change::SkipIds(*contacts)),
             Admin::EraseAgent { seat, removals } if self.version >= since::CUSTOMER_EVENTS => {
                 if *removals < self.seat_access(*seat).removals { Ok(Change::Report(None)) } else { Err(Refusal::UnknownSeat) }
             }
@@ -166,6 +172,11 @@ impl Tenant {
             }
             Change::PeakPlan { plan, lasts } => self.peak.switch(plan, lasts, self.at),
             Change::Clock { offset_ms } => self.correct_clock(offset_ms),
+            Change::SkipIds(contacts) => {
+                self.next_contact += u64::from(contacts);
+                self.next_offer += u64::from(contacts) * OFFERS_PER_SKIPPED_CONTACT;
+                self.next_effect += u64::from(contacts) * EFFECTS_PER_SKIPPED_CONTACT;
+            }
             Change::Agent { seat, profile } => {
                 let (was_ai, had_agent) = (self.is_ai(seat), self.seat_slot(seat).is_some() || self.seat_access(seat).removals > 0);
                 self.put_agent(seat, &profile);

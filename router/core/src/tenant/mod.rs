@@ -222,6 +222,12 @@ enum Delta {
     Liveness(liveness::Change),
 }
 
+/// The inputs that begin a leader's term, and are taken before the timers that fell due without one.
+#[inline]
+fn precedes_timers(input: &Input<'_>) -> bool {
+    matches!(input, Input::LeaderStarted { .. } | Input::Admin(tidegate_model::input::Admin::SkipIds { .. }))
+}
+
 impl Tenant {
     /// An empty machine, which decides by version 1 until an entry raises it ([`crate::SEM_VERSION`]). Memory is reserved for the limits, and
     /// used as records come.
@@ -414,7 +420,7 @@ impl Tenant {
             let waiting = self.backlog.front().and_then(|bytes| codec::decode(bytes).ok()).map(|e| (e.at, e.seq));
             let (at, seq, fires_first) = match (waiting, &fresh) {
                 (Some((at, seq)), _) => (at, seq, !self.backlog_front_is_leader()),
-                (None, Some((at, seq, input))) => (*at, *seq, !matches!(input, Input::LeaderStarted { .. })),
+                (None, Some((at, seq, input))) => (*at, *seq, !precedes_timers(input)),
                 (None, None) => return,
             };
             let due = if fires_first { self.timers.pop_due(at) } else { None };
@@ -459,7 +465,7 @@ impl Tenant {
 
     fn backlog_front_is_leader(&self) -> bool {
         let front = self.backlog.front().and_then(|bytes| codec::decode(bytes).ok());
-        front.is_some_and(|e| matches!(e.input, Input::LeaderStarted { .. }))
+        front.is_some_and(|e| precedes_timers(&e.input))
     }
 
     /// Keeps an input that fuel did not reach; past the limit it is refused at once.

@@ -73,6 +73,8 @@ pub const FILES: &[File] = &[
     file("trust-copy-*", Owner::Log, Loss::Ignored),
     file("keys", Owner::Keys, Loss::Checked),
     file("token.key", Owner::Tokens, Loss::Checked),
+    file("data.key", Owner::Tokens, Loss::Checked),
+    file("audit-before-joining-*", Owner::Audit, Loss::Ignored),
     file("tokens.json", Owner::Tokens, Loss::Logged("API tokens are no longer accepted")),
     file("audit/", Owner::Audit, Loss::Logged("the audit log is incomplete")),
     file(
@@ -118,6 +120,7 @@ pub const FILES: &[File] = &[
     file("accept-loss", Owner::Directory, Loss::Ignored),
     file("restored", Owner::Directory, Loss::Ignored),
     file("restore-unfinished", Owner::Directory, Loss::Ignored),
+    file("tmp-backup-*", Owner::Directory, Loss::Ignored),
 ];
 
 impl File {

@@ -76,6 +76,8 @@ kinds! {
     DIRECTORY_ROW = 70, Shard, Document, [], NoCustomerData, Forever, AsBackedUp, Export::None;
     /// The shard whose data a directory holds.
     OWN_SHARD = 71, Shard, Document, [], NoCustomerData, Forever, AsBackedUp, Export::None;
+    /// A restore: where each log ended, and how far ids jump there.
+    RESTORE = 72, AllShards, Document, [], NoCustomerData, Forever, Completed, Export::None;
     /// Forecasts, schedules and agents' requests.
     WORKFORCE = 80, Tenant, Root, [User], NoCustomerData, UntilDeleted, AsBackedUp, Export::LeftOut(&[("workforce", "")]);
     /// Campaigns with their rows, encrypted. Erasure and retention apply to the rows, and a row expires only once it has a final result.

@@ -6,7 +6,7 @@ mod sqlite;
 
 use crate::{Database, Error, schema};
 use parking_lot::{Condvar, Mutex, RwLock};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tidegate_model::{CellId, Timestamp};
@@ -185,6 +185,8 @@ impl Db {
 pub(crate) struct Pool {
     database: Database,
     schema: Option<String>,
+    /// Read for each connection, in place of the database's password.
+    password_file: Option<PathBuf>,
     /// Never empty. Cells take turns on them.
     writers: Vec<Mutex<Option<Box<Db>>>>,
     /// Idle readers, and how many are in use.
@@ -200,7 +202,11 @@ impl Pool {
         let count = if matches!(database, Database::Sqlite(_)) { 1 } else { WRITERS_MAX };
         let (writers, (readers, returned, file, is_migrated)) =
             ((0..count).map(|_| Mutex::default()).collect(), Default::default());
-        Self { database, schema, writers, readers, returned, file, is_migrated }
+        Self { database, schema, password_file: None, writers, readers, returned, file, is_migrated }
+    }
+
+    pub fn with_password_file(self, password_file: Option<PathBuf>) -> Self {
+        Self { password_file, ..self }
     }
 
     pub fn database(&self) -> &Database {
@@ -211,7 +217,9 @@ impl Pool {
         Ok(match &self.database {
             Database::Sqlite(path) => Box::new(sqlite::Sqlite::open(path)?),
             Database::Postgres { url, password, ca_file } => {
-                Box::new(postgres::Postgres::connect(url, password.as_deref(), ca_file.as_deref(), self.schema.as_deref())?)
+                let current = self.password_file.as_deref().map(crate::password::read).transpose()?;
+                let password = current.as_deref().or(password.as_deref());
+                Box::new(postgres::Postgres::connect(url, password, ca_file.as_deref(), self.schema.as_deref())?)
             }
         })
     }

@@ -6,16 +6,19 @@ use super::{Access, Connection, Dialect, Row, Value};
 use crate::Error;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use std::collections::HashMap;
+use std::hash::{BuildHasher, RandomState};
 use std::path::Path;
 use std::time::Duration;
+use tokio::net::lookup_host;
 use tokio::runtime::{Builder, Runtime};
 use tokio::time::timeout;
-use tokio_postgres::config::SslMode;
+use tokio_postgres::config::{Host, LoadBalanceHosts, SslMode};
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Config, NoTls, Statement};
 use tokio_postgres_rustls::MakeRustlsConnect;
 
+/// For each address, unless the URL has `connect_timeout`.
 const CONNECT_TIME_MAX: Duration = Duration::from_secs(5);
 /// A server that says nothing for so long counts as down.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
@@ -103,25 +106,88 @@ pub(crate) fn quoted(name: &str) -> String {
     format!("\"{}\"", name.replace('"', "\"\""))
 }
 
+/// Tries each address of each host for the same time. The client's own limit does not cover a server that accepts and is then silent.
+async fn connect_to_any(config: &Config, tls: Option<&MakeRustlsConnect>) -> Result<Client, Error> {
+    let limit = config.get_connect_timeout().copied().unwrap_or(CONNECT_TIME_MAX);
+    let mut places: Vec<usize> = (0..config.get_hosts().len().max(config.get_hostaddrs().len())).collect();
+    if config.get_load_balance_hosts() == LoadBalanceHosts::Random {
+        let random = RandomState::new();
+        places.sort_by_key(|place| random.hash_one(place));
+    }
+    let mut failure = Error::Unavailable("the host has no address".into());
+    for place in places {
+        let addresses = timeout(limit, addresses_of(config, place)).await;
+        let addresses = addresses.unwrap_or_else(|_| Err(Error::Unavailable(format!("no address within {limit:?}"))));
+        for address in addresses.map_err(|error| failure = error).into_iter().flatten() {
+            let connected = match tls {
+                Some(tls) => within(limit, address.connect(tls.clone())).await.map(spawned),
+                None => within(limit, address.connect(NoTls)).await.map(spawned),
+            };
+            match connected {
+                Ok(client) => return Ok(client),
+                Err(error) => failure = error,
+            }
+        }
+    }
+    Err(failure)
+}
+
+fn spawned(connected: (Client, impl Future<Output = Result<(), tokio_postgres::Error>> + Send + 'static)) -> Client {
+    let (client, connection) = connected;
+    tokio::spawn(connection);
+    client
+}
+
+/// A configuration for each address of the host at `place`.
+async fn addresses_of(all: &Config, place: usize) -> Result<Vec<Config>, Error> {
+    let port = all.get_ports().get(place).or(all.get_ports().first()).copied().unwrap_or(5432);
+    let mut one = without_hosts(all);
+    one.port(port);
+    let host = all.get_hosts().get(place);
+    match host {
+        Some(Host::Tcp(name)) => _ = one.host(name),
+        #[cfg(unix)]
+        Some(Host::Unix(path)) => _ = one.host_path(path),
+        None => {}
+    }
+    let addresses = match (all.get_hostaddrs().get(place), host) {
+        (Some(address), _) => vec![*address],
+        (None, Some(Host::Tcp(name))) => lookup_host((name.as_str(), port)).await?.map(|found| found.ip()).collect(),
+        (None, _) => return Ok(vec![one]),
+    };
+    Ok(addresses.into_iter().map(|address| one.clone().hostaddr(address).clone()).collect())
+}
+
+/// The client cannot take a host out of a configuration.
+fn without_hosts(all: &Config) -> Config {
+    let mut one = Config::new();
+    all.get_user().map(|user| one.user(user));
+    all.get_password().map(|password| one.password(password));
+    all.get_dbname().map(|name| one.dbname(name));
+    all.get_options().map(|options| one.options(options));
+    all.get_application_name().map(|name| one.application_name(name));
+    all.get_tcp_user_timeout().map(|limit| one.tcp_user_timeout(*limit));
+    all.get_keepalives_interval().map(|interval| one.keepalives_interval(interval));
+    all.get_keepalives_retries().map(|retries| one.keepalives_retries(retries));
+    one.keepalives(all.get_keepalives()).keepalives_idle(all.get_keepalives_idle());
+    one.ssl_mode(all.get_ssl_mode()).ssl_negotiation(all.get_ssl_negotiation()).channel_binding(all.get_channel_binding());
+    one.target_session_attrs(all.get_target_session_attrs());
+    one
+}
+
 impl Postgres {
     pub fn connect(url: &str, password: Option<&str>, ca_file: Option<&Path>, schema: Option<&str>) -> Result<Self, Error> {
         let mut config = parse_url(url)?;
         config.application_name("tidegate");
         password.into_iter().for_each(|password| _ = config.password(password));
         let runtime = Background(Some(Builder::new_current_thread().enable_all().build()?));
-        let client = runtime.run(async {
-            let client = if config.get_ssl_mode() == SslMode::Require || ca_file.is_some() {
-                let tls = MakeRustlsConnect::new((*tidegate_http::tls::client(ca_file).map_err(Error::Misconfigured)?).clone());
-                let (client, connection) = within(CONNECT_TIME_MAX, config.ssl_mode(SslMode::Require).connect(tls)).await?;
-                tokio::spawn(connection);
-                client
-            } else {
-                let (client, connection) = within(CONNECT_TIME_MAX, config.connect(NoTls)).await?;
-                tokio::spawn(connection);
-                client
-            };
-            Ok(client)
-        })?;
+        let tls = if config.get_ssl_mode() == SslMode::Require || ca_file.is_some() {
+            config.ssl_mode(SslMode::Require);
+            Some(MakeRustlsConnect::new((*tidegate_http::tls::client(ca_file).map_err(Error::Misconfigured)?).clone()))
+        } else {
+            None
+        };
+        let client = runtime.run(connect_to_any(&config, tls.as_ref()))?;
         let settings =
             schema.map_or_else(|| SETTINGS.to_owned(), |schema| format!("{SETTINGS}; SET LOCAL search_path = {}", quoted(schema)));
         Ok(Self { client, settings, statements: HashMap::new(), runtime })

@@ -10,6 +10,7 @@ mod shard;
 pub mod since;
 pub mod size;
 pub mod spreadsheet;
+pub mod unavailable;
 mod voice_message;
 
 pub use call_record::{CallDirection, CallRecord};

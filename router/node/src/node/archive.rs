@@ -1,20 +1,27 @@
 //! Completes transcripts from the history, for what the log no longer holds, and hides what has expired.
+//!
+//! What the history cannot give now is never left out: the read has placeholders for it, or fails.
 
 use super::{Cells, NodeHandle};
 use std::collections::BTreeSet;
 use std::io;
 use std::ops::Range;
 use std::sync::Arc;
+use std::time::Duration;
+use tidegate_cell::transcript::READ_MAX;
 use tidegate_model::file::{FileFacts, FileHash};
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
+use tidegate_model::internal::unavailable::{TRY_LATER, is_placeholder, placeholder, whole};
 use tidegate_model::name::QueueName;
 use tidegate_model::output::Item;
 use tidegate_model::port::{ERASED, Ingress, PortError, TranscriptItem};
-use tidegate_model::time::{Millis, Timestamp};
+use tidegate_model::time::Timestamp;
 use tidegate_store::blobs::Reference;
 
-/// When to ask again while the history cannot be read.
-const AGAIN: Millis = Millis(1_000);
+/// A history that takes longer counts as unavailable, because a desk's other conversations wait meanwhile.
+const LOOKUP_TIME_MAX: Duration = Duration::from_secs(3);
+/// Look-ups under way at once. A database that hangs must leave blocking threads for reading the log.
+pub(super) const LOOKUPS_MAX: usize = 32;
 
 /// An agent, who may look up the contacts that they handled and those of their team's queues.
 pub struct Reader {
@@ -84,12 +91,29 @@ pub(super) struct Page {
     pub max: usize,
 }
 
+impl Page {
+    /// The numbers that it has, if the conversation's newest is `head`.
+    fn numbers(self, head: u32) -> impl Iterator<Item = u32> {
+        (self.after..head).take(self.max.min(READ_MAX)).map(|before| before + 1)
+    }
+}
+
+/// The history did not answer. That says nothing about what it holds.
+pub(super) struct Unavailable;
+
+impl From<Unavailable> for PortError {
+    fn from(_: Unavailable) -> Self {
+        TRY_LATER
+    }
+}
+
 impl NodeHandle {
     pub(crate) fn archive(&self) -> Option<&Arc<dyn Archive>> {
         self.inner.archive.get()
     }
 
-    /// As [`Ingress::transcript`], also for a conversation that only the history knows and that has no key.
+    /// As [`Ingress::transcript`], but it fails where that has placeholders. It also reads a conversation that only the history
+    /// knows and that has no key.
     ///
     /// Channels do not get such a one: if its customer writes again, its numbers begin anew.
     #[doc(hidden)]
@@ -102,7 +126,7 @@ impl NodeHandle {
     ) -> Result<Vec<TranscriptItem>, PortError> {
         match self.transcript(tenant, conversation, after, max).await {
             Err(PortError::Unknown) => self.known(Page { tenant, conversation, after, max }).await?.ok_or(PortError::Unknown),
-            read => read,
+            read => whole(read?),
         }
     }
 
@@ -125,7 +149,7 @@ impl NodeHandle {
             let _permit = permit;
             archive.may_read(tenant, &reader, conversation, at)
         });
-        read.await.map_err(|_| PortError::Closed)?.map_err(|_| PortError::Busy { retry_after: AGAIN })
+        read.await.map_err(|_| PortError::Closed)?.map_err(|_| TRY_LATER)
     }
 
     /// What the log gave, with what it lacks taken from the history.
@@ -150,27 +174,35 @@ impl NodeHandle {
         let mut items = match logged {
             Ok(items) => items,
             Err(PortError::Unknown) if !is_known() => return logged,
-            Err(PortError::Unknown | PortError::AskAgain { .. }) => {
+            Err(PortError::Unknown) => {
                 return match self.known(page).await {
-                    // All that an open chat said in another shard is in the history.
-                    Err(busy) if self.legs(page.tenant).iter().any(|leg| leg.cell.is_none()) => Err(busy),
-                    known => known.ok().flatten().map_or(logged, Ok),
+                    Ok(known) => known.ok_or(PortError::Unknown),
+                    Err(Unavailable) => self.placeholders(page).await,
                 };
             }
+            Err(PortError::AskAgain { .. }) => return self.known(page).await?.map_or(logged, Ok),
             Err(_) => return logged,
         };
         let first = items.first().map_or(0, |item| item.n);
         if first > page.after.saturating_add(1) || items.iter().any(lacks_body) {
-            // An open chat goes on while the database is down.
-            let archived = self.archived(page).await.unwrap_or_default();
-            let (earlier, same) = archived.split_at(archived.partition_point(|item| item.n < first));
-            for (item, kept) in items.iter_mut().zip(same).filter(|(item, kept)| (item.n, item.at) == (kept.n, kept.at)) {
-                if item.body.is_empty() {
-                    item.body = Arc::clone(&kept.body);
+            match self.archived(page).await {
+                Ok(archived) => {
+                    let (earlier, same) = archived.split_at(archived.partition_point(|item| item.n < first));
+                    for (item, kept) in items.iter_mut().zip(same).filter(|(item, kept)| (item.n, item.at) == (kept.n, kept.at)) {
+                        if item.body.is_empty() {
+                            item.body = Arc::clone(&kept.body);
+                        }
+                    }
+                    items.splice(..0, earlier.iter().cloned());
+                }
+                // An open chat goes on while the database is down.
+                Err(Unavailable) => {
+                    let at = items[0].at;
+                    items.iter_mut().filter(|item| lacks_body(item)).for_each(|item| *item = placeholder(item.n, item.at));
+                    items.splice(..0, page.numbers(first - 1).map(|n| placeholder(n, at)));
                 }
             }
-            items.splice(..0, earlier.iter().cloned());
-            items.truncate(page.max);
+            items.truncate(page.max.min(READ_MAX));
         }
         let mut ended_at = None;
         for item in items.iter_mut().rev() {
@@ -180,7 +212,7 @@ impl NodeHandle {
             // A task's data ages from its contact's end.
             let is_task_data = matches!(item.item, Item::TaskData { .. });
             let since = ended_at.filter(|_| is_task_data).unwrap_or(item.at);
-            if !item.item.has_body() || since >= archive.expired_before(page.tenant, &item.item) {
+            if !item.item.has_body() || is_placeholder(item) || since >= archive.expired_before(page.tenant, &item.item) {
                 continue;
             }
             item.body = Arc::from(ERASED);
@@ -195,22 +227,52 @@ impl NodeHandle {
         Ok(items)
     }
 
+    /// A page of a conversation that is all in the history, while that is unavailable. Only the routing state may know its length.
+    async fn placeholders(&self, page: Page) -> Result<Vec<TranscriptItem>, PortError> {
+        let node = self.at(page.tenant);
+        let view = node.query(page.tenant, move |machine| machine.conversation(page.conversation)).await?.ok_or(TRY_LATER)?;
+        // The state is ahead of the index, so its newest items may be on their way there.
+        node.cell().told_up_to(node.cell().applied()).await;
+        if node.cell().transcript_head(page.tenant, page.conversation) > 0 {
+            return Err(PortError::Busy { retry_after: super::ports::READ_AGAIN });
+        }
+        Ok(page.numbers(view.n).map(|n| placeholder(n, view.last_event_at)).collect())
+    }
+
     /// A page from the history, if that knows the conversation and reaches the page's start.
-    async fn known(&self, page: Page) -> Result<Option<Vec<TranscriptItem>>, PortError> {
+    async fn known(&self, page: Page) -> Result<Option<Vec<TranscriptItem>>, Unavailable> {
         let items = self.archived(page).await?;
         let is_known =
-            !items.is_empty() || page.after > 0 && self.archived_head(page.tenant, page.conversation).await == page.after;
+            !items.is_empty() || page.after > 0 && self.archived_head(page.tenant, page.conversation).await? == page.after;
         Ok(is_known.then_some(items))
     }
 
-    async fn archived(&self, page: Page) -> Result<Vec<TranscriptItem>, PortError> {
-        let Some(archive) = self.archive().cloned() else { return Ok(Vec::new()) };
-        let busy = || PortError::Busy { retry_after: AGAIN };
-        let permit = Arc::clone(&self.inner.reads).try_acquire_owned().map_err(|_| busy())?;
-        let read = self.inner.runtime.spawn_blocking(move || {
-            let _permit = permit;
-            archive.items(page.tenant, page.conversation, page.after, page.max.min(tidegate_cell::transcript::READ_MAX))
-        });
-        read.await.map_err(|_| PortError::Closed)?.map_err(|_| busy())
+    async fn archived(&self, page: Page) -> Result<Vec<TranscriptItem>, Unavailable> {
+        self.look_up(move |archive| archive.items(page.tenant, page.conversation, page.after, page.max.min(READ_MAX))).await
+    }
+
+    /// The number of a conversation's newest item in the history; 0 if it has none.
+    pub(super) async fn archived_head(&self, tenant: TenantId, conversation: ConversationId) -> Result<u32, Unavailable> {
+        self.look_up(move |archive| archive.head(tenant, conversation)).await
+    }
+
+    /// Reads the history. A node without one has nothing there.
+    async fn look_up<T: Default + Send + 'static>(
+        &self,
+        read: impl FnOnce(&dyn Archive) -> io::Result<T> + Send + 'static,
+    ) -> Result<T, Unavailable> {
+        let Some(archive) = self.archive().cloned() else { return Ok(T::default()) };
+        let lookups = Arc::clone(&self.inner.lookups);
+        let lookup = async move {
+            let permit = lookups.acquire_owned().await.map_err(|_| Unavailable)?;
+            let read = tokio::task::spawn_blocking(move || {
+                let _permit = permit;
+                read(&*archive).map_err(|_| Unavailable)
+            });
+            read.await.map_err(|_| Unavailable)?
+        };
+        // The caller may poll outside a runtime.
+        let timed = self.inner.runtime.spawn(async { tokio::time::timeout(LOOKUP_TIME_MAX, lookup).await });
+        timed.await.map_err(|_| Unavailable)?.map_err(|_| Unavailable)?
     }
 }

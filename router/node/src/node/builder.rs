@@ -27,6 +27,7 @@ pub struct NodeBuilder {
     pub(crate) traces: Option<TracesConfig>,
     pub(crate) keys: Option<Keys>,
     pub(crate) withhold: Option<Withhold>,
+    pub(crate) event_jumps: Option<super::event_ids::EventJumps>,
 }
 
 impl NodeBuilder {
@@ -45,6 +46,7 @@ impl NodeBuilder {
             traces: None,
             keys: None,
             withhold,
+            event_jumps: None,
         }
     }
 
@@ -86,6 +88,15 @@ impl NodeBuilder {
     /// Holds back a tenant's webhooks and replies while `withhold` is true for it, from the node's first moment.
     pub fn with_withholding(self, withhold: impl Fn(TenantId) -> bool + Send + Sync + 'static) -> Self {
         Self { withhold: Some(Arc::new(withhold)), ..self }
+    }
+
+    /// Makes event ids jump at the restores that `list` gives. `cell` is this one, numbered over all shards.
+    pub fn with_event_jumps(
+        self,
+        cell: tidegate_model::CellId,
+        list: impl Fn() -> Vec<super::event_ids::EventJump> + Send + Sync + 'static,
+    ) -> Self {
+        Self { event_jumps: Some((cell, Arc::new(list))), ..self }
     }
 
     /// The cell's configuration.

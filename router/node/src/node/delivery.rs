@@ -82,6 +82,10 @@ impl EventSource for WeakNode {
         self.upgrade().and_then(|node| node.oldest_event(tenant).zip(node.newest_event(tenant)))
     }
 
+    fn entry_of(&self, tenant: TenantId, id: EventNo) -> EventNo {
+        self.upgrade().map_or(id, |node| node.event_ids(tenant).number(id))
+    }
+
     fn signal(&self, tenant: TenantId) -> Option<Box<dyn Signal>> {
         Some(Box::new(self.upgrade()?.news(tenant)?))
     }

@@ -238,7 +238,9 @@ impl NodeHandle {
             Whom::Conversation(conversation) => _ = own.insert(conversation),
             // They were erased a moment ago, without those that are linked.
             Whom::Customer(id) if own.is_empty() => {
-                own.extend(self.query(tenant, move |machine| machine.conversations_of(id)).await.unwrap_or_default());
+                own.extend(
+                    self.query(tenant, move |machine| machine.conversations_of(id)).await.map_err(|error| of_query(&error))?,
+                );
             }
             Whom::Customer(_) => {}
         }
@@ -249,16 +251,19 @@ impl NodeHandle {
                 let of = |id: ConversationId| machine.linked(id).into_iter().map(|other| other.conversation);
                 fresh.into_iter().flat_map(of).collect::<BTreeSet<_>>()
             });
-            let linked = match linked.await {
-                Ok(linked) => linked,
-                Err(PortError::Unknown) => return Err(EraseError::Unknown),
-                Err(PortError::AskAgain { .. }) => return Err(EraseError::NoMajority),
-                Err(_) => return Err(going_down()),
-            };
+            let linked = linked.await.map_err(|error| of_query(&error))?;
             let with_his_others = self.threads_of(tenant, linked.into_iter().map(Whom::Conversation).collect(), keys).await?;
             fresh = with_his_others.into_iter().filter(|id| seen.insert(*id)).collect();
         }
         Ok(seen.difference(&own).copied().collect())
+    }
+}
+
+fn of_query(error: &PortError) -> EraseError {
+    match error {
+        PortError::Unknown => EraseError::Unknown,
+        PortError::AskAgain { .. } => EraseError::NoMajority,
+        _ => going_down(),
     }
 }
 

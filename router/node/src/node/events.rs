@@ -165,6 +165,15 @@ impl NodeHandle {
     /// # Errors
     /// [`ReadEventsError`]. A node without events, or one whose runtime ends, gives an empty page.
     pub async fn event_page(&self, cursor: Cursor, tenant: TenantId) -> Result<(Cursor, Page), ReadEventsError> {
+        let ids = self.event_ids(tenant);
+        let (cursor, mut page) = self.numbered_page(cursor.numbered(ids.number(cursor.position())), tenant).await?;
+        page.events.iter_mut().for_each(|event| event.no = ids.id(event.no));
+        page.gap = page.gap.map(|gap| Gap { from: ids.id(gap.from), oldest: ids.id(gap.oldest) });
+        Ok((cursor.numbered(ids.id(cursor.position())), page))
+    }
+
+    /// The same without the jumps at restores.
+    async fn numbered_page(&self, cursor: Cursor, tenant: TenantId) -> Result<(Cursor, Page), ReadEventsError> {
         let ((moves, own), legs) = (cursor.position().parted(), self.legs(tenant));
         let Some(&Leg { cell, after, until }) = legs.get(moves) else {
             // A number of a move that this node has not seen yet waits for it.
@@ -195,7 +204,7 @@ impl NodeHandle {
     pub fn newest_event(&self, tenant: TenantId) -> Option<EventNo> {
         let legs = self.legs(tenant);
         let newest = self.beside(legs.last().map(|leg| leg.cell)).events().filter(|_| !self.has_left(tenant))?.newest();
-        Some(newest.behind_moves(legs.len().saturating_sub(1)))
+        Some(self.event_ids(tenant).id(newest.behind_moves(legs.len().saturating_sub(1))))
     }
 
     /// The oldest number that a reader of a tenant may go on from, if the node keeps events.
@@ -208,7 +217,8 @@ impl NodeHandle {
             let abroad = legs[..moves].iter().rev().take_while(|earlier| floor == EventNo::START && earlier.cell.is_none()).count();
             leg.until.is_none_or(|until| floor.seq < until).then(|| floor.behind_moves(moves - abroad))
         };
-        legs.iter().enumerate().find_map(kept).or_else(|| Some(self.events()?.floor()))
+        let oldest = legs.iter().enumerate().find_map(kept).or_else(|| Some(self.events()?.floor()))?;
+        Some(self.event_ids(tenant).id(oldest))
     }
 
     /// What wakes a reader of a tenant, if the node keeps events.
@@ -234,7 +244,7 @@ impl NodeHandle {
         let Some(cluster) = self.cluster() else { return Ok(has_come()) };
         cluster.catch_up_all().await?;
         let applied = EventNo::after_entry(self.at(tenant).cell().applied());
-        if no > applied.behind_moves(self.legs(tenant).len().saturating_sub(1)) {
+        if self.event_ids(tenant).number(no) > applied.behind_moves(self.legs(tenant).len().saturating_sub(1)) {
             return Ok(has_come());
         }
         // Its entry is here, and the event journal follows.

@@ -19,6 +19,7 @@ mod cells;
 mod conversation;
 mod delivery;
 pub(crate) mod erase;
+pub(crate) mod event_ids;
 mod events;
 pub(crate) mod growth;
 pub(crate) mod lifecycle;
@@ -151,10 +152,13 @@ struct Inner {
     gauges: Gauges,
     runtime: tokio::runtime::Handle,
     reads: Arc<tokio::sync::Semaphore>,
+    /// For reads of the history.
+    lookups: Arc<tokio::sync::Semaphore>,
     texts: PolicyTexts,
     catalogues: catalogue::Catalogues,
     files: std::sync::OnceLock<std::sync::Weak<tidegate_store::blobs::FileCounts>>,
     events: Option<Events>,
+    event_jumps: Option<event_ids::EventJumps>,
     streams: Arc<crate::shares::Shares>,
     webhooks: ArcSwapOption<Webhooks>,
     has_webhooks: bool,
@@ -202,7 +206,8 @@ fn start_with(
     let handle = runtime.clone();
     // On the given runtime from the first step: actors are spawned where the node lives.
     let starting = runtime.spawn(async move {
-        let NodeBuilder { name, cell, live, tenants, push, policy_texts, events, webhooks, traces, keys, withhold } = config;
+        let NodeBuilder { name, cell, live, tenants, push, policy_texts, events, webhooks, traces, keys, withhold, event_jumps } =
+            config;
         let mut cell =
             cell.with_tenants(tenants.iter().map(|tenant| TenantSeed { id: tenant.id, limits: tenant.limits }).collect());
         let (cluster, sealer, tenants) = match member {
@@ -279,10 +284,12 @@ fn start_with(
             gauges,
             runtime: handle,
             reads,
+            lookups: Arc::new(tokio::sync::Semaphore::new(archive::LOOKUPS_MAX)),
             texts: PolicyTexts::new(policy_texts),
             catalogues: catalogue::Catalogues::default(),
             files: std::sync::OnceLock::new(),
             events,
+            event_jumps,
             streams,
             webhooks: ArcSwapOption::empty(),
             has_webhooks: webhooks.is_some(),

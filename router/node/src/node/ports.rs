@@ -24,14 +24,14 @@ use tidegate_model::port::{
 use tidegate_model::time::{Millis, Timestamp};
 
 /// What a read of transcripts is told when too many are under way.
-const READ_AGAIN: Millis = Millis(50);
+pub(super) const READ_AGAIN: Millis = Millis(50);
 
 impl NodeHandle {
     pub(super) fn accept_allowed(&self, tenant: TenantId, inbound: Inbound<'_>) -> BoxFuture<Result<Outcome, PortError>> {
-        if self.blocks_input(tenant, &inbound) {
-            return Box::pin(std::future::ready(Ok(super::blocking::BLOCKED)));
+        match self.blocks_input(tenant, &inbound) {
+            Ok(false) => self.timed(self.submit(tenant, &Input::Inbound(inbound))),
+            blocked => Box::pin(std::future::ready(blocked.map(|_| super::blocking::BLOCKED))),
         }
-        self.timed(self.submit(tenant, &Input::Inbound(inbound)))
     }
 
     pub(super) fn command_allowed(&self, tenant: TenantId, input: SeatInput<'_>) -> BoxFuture<Result<Outcome, PortError>> {
@@ -100,8 +100,8 @@ impl Ingress for NodeHandle {
         if let Err(error) = check_inbound(&inbound).and_then(|()| self.check_inbound_allowed(tenant, &inbound.act)) {
             return Box::pin(std::future::ready(Err(error)));
         }
-        if self.blocks_input(tenant, &inbound) {
-            return Box::pin(std::future::ready(Ok(())));
+        if let blocked @ (Ok(true) | Err(_)) = self.blocks_input(tenant, &inbound) {
+            return Box::pin(std::future::ready(blocked.map(drop)));
         }
         let committed = match self.cluster() {
             Some(cluster) => cluster.commit(tenant, &Input::Inbound(inbound)),
@@ -130,7 +130,8 @@ impl Ingress for NodeHandle {
     }
 
     fn is_blocked(&self, tenant: TenantId, conversation: ConversationId, customer: CustomerId) -> bool {
-        self.blocks(tenant, conversation, customer)
+        // A yes would drop their message for good. While the blocks cannot be read, `accept` tells them to try again.
+        self.blocks(tenant, conversation, customer) == Ok(true)
     }
 
     fn catch_up(&self, _: TenantId) -> BoxFuture<Result<(), PortError>> {
@@ -278,7 +279,7 @@ impl SeatPort for NodeHandle {
             let mut others = Vec::new();
             for LinkedView { conversation, account, by } in node.other_conversations(tenant, seat, conversation).await? {
                 let n = match node.inner.cell.transcript_head(tenant, conversation) {
-                    0 => node.archived_head(tenant, conversation).await,
+                    0 => node.archived_head(tenant, conversation).await?,
                     n => n,
                 };
                 others.push(OtherConversation { conversation, account, by, n });

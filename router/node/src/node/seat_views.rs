@@ -63,7 +63,7 @@ impl NodeHandle {
             self.query(tenant, move |machine| Some((machine.linked_for(seat, conversation)?, machine.conversation(conversation))));
         let (mut others, view) = found.await?.ok_or(PortError::Unknown)?;
         let Some(customer) = view.map(|view| view.customer).filter(|customer| !customer.is_none()) else { return Ok(others) };
-        let Some(began) = self.call_time(tenant, conversation).await else { return Ok(others) };
+        let Some(began) = self.call_time(tenant, conversation).await? else { return Ok(others) };
         let changes = match self.inner.holder_changes.get() {
             Some(changes) => changes(tenant, customer).await?,
             None => Vec::new(),
@@ -72,7 +72,7 @@ impl NodeHandle {
         for other in self.conversations_of(tenant, customer).await?.into_iter().take(LINKED_MAX) {
             let is_new = other != conversation && others.iter().all(|known| known.conversation != other);
             // Anybody can claim a caller ID, so it opens nothing but calls.
-            if is_new && self.call_time(tenant, other).await.is_some_and(is_same_holder) {
+            if is_new && self.call_time(tenant, other).await?.is_some_and(is_same_holder) {
                 let resident = self.query(tenant, move |machine| machine.conversation(other)).await?;
                 let account = resident.map_or(AccountId::NONE, |view| view.account);
                 others.push(LinkedView { conversation: other, account, by: vec![Evidence::Phone] });
@@ -81,11 +81,14 @@ impl NodeHandle {
         Ok(others)
     }
 
-    /// When a conversation began, if it can be read and began as a call with a number.
-    async fn call_time(&self, tenant: TenantId, conversation: ConversationId) -> Option<Timestamp> {
+    /// When a conversation began, if it began as a call with a number.
+    async fn call_time(&self, tenant: TenantId, conversation: ConversationId) -> Result<Option<Timestamp>, PortError> {
         let has_number = |item: &TranscriptItem| {
             matches!(item.item, Item::Call { .. }) && std::str::from_utf8(&item.body).is_ok_and(|text| !party(text).0.is_empty())
         };
-        self.any_transcript(tenant, conversation, 0, 1).await.ok()?.into_iter().find(has_number).map(|item| item.at)
+        match self.any_transcript(tenant, conversation, 0, 1).await {
+            Err(PortError::Unknown) => Ok(None),
+            items => Ok(items?.into_iter().find(has_number).map(|item| item.at)),
+        }
     }
 }

@@ -90,8 +90,11 @@ pub(super) struct Index<'a> {
 pub fn enforce_blocks(cells: &Cells, documents: Arc<Documents>, secret: [u8; 32]) {
     tidegate_node::internal::block_with(cells, move |tenant, conversation, customer| {
         let blocks = || Index::new(&documents, &secret, tenant).blocks(conversation, customer);
-        let report = |error: &DocumentError| tracing::error!(%tenant, %error, "the blocks cannot be read, so a customer is let in");
-        documents.ever_had::<Block>(tenant) && blocks().inspect_err(report).unwrap_or(false)
+        let report = |error: DocumentError| {
+            tracing::error!(%tenant, %error, "the blocks cannot be read, so a customer is told to try again");
+            tidegate_model::internal::unavailable::TRY_LATER
+        };
+        Ok(documents.ever_had::<Block>(tenant) && blocks().map_err(report)?)
     });
 }
 

@@ -85,6 +85,8 @@ pub enum Question {
     Barrier,
     /// The replica once acknowledged an entry that it now denies: it forgot, and must begin anew.
     Forgot(Stamp),
+    /// A heartbeat that asks how long the voter will now refuse other candidates.
+    Lease(Vote),
 }
 
 /// Who wants to lead.
@@ -139,6 +141,8 @@ pub enum Answer {
     Barrier(u64),
     /// It does not lead.
     NotLeader,
+    /// For so many milliseconds it votes for nobody else.
+    Promised(u64),
 }
 
 fn put_candidate(to: &mut Vec<u8>, candidate: &Candidate) {
@@ -259,6 +263,11 @@ impl Question {
                 to.put_slice(hash);
                 to
             }
+            Self::Lease(vote) => {
+                let mut to = head(11, address, 64);
+                parts::put_vote(&mut to, vote);
+                to
+            }
             Self::Who => head(8, address, 26),
             Self::Barrier => head(9, address, 26),
             Self::Forgot(stamp) => {
@@ -303,6 +312,7 @@ impl Question {
             8 => Self::Who,
             9 => Self::Barrier,
             10 => Self::Forgot(parts::stamp(from)?),
+            11 => Self::Lease(parts::vote(from)?),
             _ => return Err(Malformed("a question that this version does not know")),
         };
         parts::end(from)?;
@@ -372,6 +382,10 @@ impl Answer {
                 to.put_u64_le(*index);
             }
             Self::NotLeader => to.put_u8(12),
+            Self::Promised(ms) => {
+                to.put_u8(13);
+                to.put_u64_le(*ms);
+            }
         }
         to
     }
@@ -398,6 +412,7 @@ impl Answer {
             10 => Self::Life { life: parts::u64(from)?, origin: parts::u64(from)?, eligible: parts::flag(from)? },
             11 => Self::Barrier(parts::u64(from)?),
             12 => Self::NotLeader,
+            13 => Self::Promised(parts::u64(from)?),
             _ => return Err(Malformed("an answer that this version does not know")),
         };
         parts::end(from)?;

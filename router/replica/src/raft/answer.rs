@@ -98,6 +98,17 @@ async fn respond<R: Runtime>(
                 AppendEntriesResponse::HigherVote(vote) => Answer::Higher(types::vote(&vote)),
             })
         }
+        Question::Lease(vote) => {
+            names_itself(&vote, from)?;
+            let heartbeat =
+                AppendEntriesRequest { vote: types::raft_vote(vote), prev_log_id: None, leader_commit: None, entries: Vec::new() };
+            let AppendEntriesResponse::Success = raft.append_entries(heartbeat).await.map_err(fatal)? else {
+                return Err(Refused::Busy);
+            };
+            // The engine keeps the first, and a restart of the process the second.
+            let wanted_ms = replica.desktop.timing().election_max.as_millis() as u64;
+            Ok(Answer::Promised(raft.config().election_timeout_max.min(wanted_ms)))
+        }
         Question::Vote(candidate) => {
             names_itself(&candidate.vote, from)?;
             let given = raft.vote(request(&candidate)).await.map_err(fatal)?;

@@ -28,6 +28,8 @@ pub struct Machine<R> {
     me: Member,
     /// The newest entry applied, and who belonged to the group there.
     applied: (Option<Stamp>, Membership),
+    /// Tells the replica that the engine's worker, which outlasts its shutdown, still runs.
+    _alive: Arc<()>,
     runtime: PhantomData<fn() -> R>,
 }
 
@@ -35,10 +37,10 @@ type Offered = openraft::Snapshot<Reign, Member, (), Named>;
 
 impl<R: Runtime> Machine<R> {
     /// The machine of a replica's life.
-    pub fn new(group: Arc<Core>, hands: Hands, me: Member) -> Self {
+    pub fn new(group: Arc<Core>, hands: Hands, me: Member, alive: Arc<()>) -> Self {
         let committed = group.shard.state().committed;
         let applied = (committed, group.shard.members_at(place(committed.as_ref())));
-        Self { group, hands, me, applied, runtime: PhantomData }
+        Self { group, hands, me, applied, _alive: alive, runtime: PhantomData }
     }
 
     /// The owner's newest snapshot with what the log knows of its place.

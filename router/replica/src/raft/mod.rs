@@ -16,6 +16,7 @@ mod keeper;
 mod machine;
 mod peer;
 mod progress;
+mod promises;
 mod pump;
 mod replica;
 mod steward;

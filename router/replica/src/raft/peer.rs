@@ -7,13 +7,14 @@
 
 use super::commit_delay::delay_commits;
 use super::machine::Named;
-use super::replica::{Desktop, Replica};
+use super::promises::Promises;
+use super::replica::{Desktop, Replica, detach};
 use super::types::{self, Bid, Types};
 use crate::Runtime;
 use crate::codec::message::{Address, Answer, Candidate, Question, put_append};
 use crate::config::Timing;
 use crate::group::Core;
-use crate::log::entry::{Member, Reign, Stamp};
+use crate::log::entry::{Member, Reign, Stamp, Vote};
 use crate::signal::{Signal, lock};
 use bytes::Bytes;
 use futures_util::Stream;
@@ -28,7 +29,6 @@ use openraft::raft::{
 use openraft::{LogId, OptionalSend};
 use std::collections::BTreeMap;
 use std::future::Future;
-use std::marker::PhantomData;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -86,27 +86,27 @@ impl Peers {
 }
 
 /// Makes the ways to the others.
-pub struct Network<R> {
+pub struct Network<R: Runtime> {
     way: Way<R>,
 }
 
 /// The way to one member.
-pub struct Way<R> {
+pub struct Way<R: Runtime> {
     desktop: Arc<Desktop>,
     core: Arc<Core>,
     peers: Arc<Peers>,
     me: Member,
     to: Member,
-    runtime: PhantomData<fn() -> R>,
+    promises: Arc<Promises<R>>,
 }
 
-impl<R> Clone for Way<R> {
+impl<R: Runtime> Clone for Way<R> {
     fn clone(&self) -> Self {
         Self {
             desktop: Arc::clone(&self.desktop),
             core: Arc::clone(&self.core),
             peers: Arc::clone(&self.peers),
-            runtime: PhantomData,
+            promises: Arc::clone(&self.promises),
             ..*self
         }
     }
@@ -144,12 +144,12 @@ impl<R: Runtime> Way<R> {
             peers: Arc::clone(&replica.peers),
             me,
             to,
-            runtime: PhantomData,
+            promises: Arc::clone(&replica.promises),
         }
     }
 
-    fn timing(&self) -> &Timing {
-        &self.desktop.config.timing
+    fn timing(&self) -> Timing {
+        self.desktop.timing()
     }
 
     fn address(&self) -> Address {
@@ -202,6 +202,15 @@ impl<R: Runtime> Way<R> {
         let deadline = self.timing().append;
         // Unheard, it is said again at the next denial.
         let _heard = self.ask(&Question::Forgot(stamp), deadline).await;
+    }
+
+    /// Asks how long the member stays bound to this leader.
+    async fn renew_promise(self, vote: Vote) {
+        let asked = <R::Instant as openraft::Instant>::now();
+        let question = Question::Lease(vote).encode(self.address());
+        if let Ok(Answer::Promised(ms)) = self.exchange_with_others(question, self.timing().append).await {
+            self.promises.note(self.to, vote.reign.term, asked, Duration::from_millis(ms).min(self.timing().election_max));
+        }
     }
 
     async fn votes(&self, question: Question) -> Result<VoteResponse<Types<R>>, RPCError<Types<R>>> {
@@ -301,7 +310,11 @@ impl<R: Runtime> RaftNetworkV2<Types<R>> for Way<R> {
         let entries: Vec<_> = rpc_.entries.into_iter().map(types::entry::<R>).collect();
         let lent = entries.iter().map(|entry| (entry.stamp, &entry.body));
         let body = put_append(self.address(), &vote, before.as_ref(), committed.as_ref(), lent);
-        let deadline = self.timing().append;
+        let timing = self.timing();
+        if entries.is_empty() && timing != self.desktop.config.timing {
+            detach::<R>(self.clone().renew_promise(vote));
+        }
+        let deadline = timing.append;
         let answer =
             if entries.is_empty() { self.exchange_with_others(body, deadline).await } else { self.exchange(body, deadline).await };
         match answer.map_err(rpc)? {

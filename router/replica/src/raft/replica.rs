@@ -9,11 +9,12 @@ use super::answer::Incoming;
 use super::machine::Machine;
 use super::peer::Peers;
 use super::progress::{Progress, Sample};
+use super::promises::{Promises, reliable_part};
 use super::storage::Storage;
 use super::types::{self, Types};
 use crate::Runtime;
 use crate::codec::message::Answer;
-use crate::config::Config;
+use crate::config::{Config, Timing};
 use crate::feed::Index;
 use crate::group::{BarrierError, Board, ChangeError, Core, Engine, Group};
 use crate::log::entry::{Member, Members, Vote, place};
@@ -31,6 +32,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::Wire;
 use tidegate_model::{CellId, NodeId, Term};
@@ -77,6 +79,8 @@ pub async fn durable<R: Runtime>(write: impl FnOnce(Done)) -> io::Result<()> {
 pub struct Desktop {
     /// How they are driven.
     pub config: Config,
+    /// The configured times, made to fit the round trip between the voters.
+    pub timing: Mutex<Timing>,
     /// The way to other nodes.
     pub wire: Arc<dyn Wire>,
     /// The logs.
@@ -90,6 +94,11 @@ pub struct Desktop {
 }
 
 impl Desktop {
+    /// The times that are in force.
+    pub fn timing(&self) -> Timing {
+        *lock(&self.timing)
+    }
+
     /// A number that no replica of this node had before.
     pub fn new_life(&self) -> u64 {
         let mut random = tidegate_journal::rng::SplitMix64::new(self.config.entropy);
@@ -102,8 +111,8 @@ impl Desktop {
     }
 
     fn raft_config(&self, eligible: bool) -> openraft::Config {
-        let timing = &self.config.timing;
-        let ms = |span: std::time::Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
+        let timing = self.timing();
+        let ms = |span: Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
         openraft::Config {
             cluster_name: "tidegate".into(),
             // `beats.rs` sets their pace. To the engine this is the deadline for an answer, and it allows none much longer.
@@ -138,6 +147,9 @@ pub struct Replica<R: Runtime> {
     pub desktop: Arc<Desktop>,
     pub core: Arc<Core>,
     pub peers: Arc<Peers>,
+    pub promises: Arc<Promises<R>>,
+    /// Shared with each engine's state machine.
+    machines: Arc<()>,
     running: Mutex<Option<Running<R>>>,
     /// The life that it begins next, while it has none.
     next_life: AtomicU64,
@@ -196,9 +208,8 @@ pub async fn start<R: Runtime>(
         replica.lay_down(what);
     } else {
         // A voter promises each leader that it hears a lease without another one. When that was, a restart forgets: all of it passes first.
-        let has_promised = |vote: Vote| vote.granted && vote.reign.leader != replica.me();
-        if shard.state().vote.is_some_and(has_promised) {
-            R::sleep_until(opened + replica.desktop.config.timing.election_max).await;
+        if replica.has_promised() {
+            R::sleep_until(opened + replica.desktop.timing().election_max).await;
         }
         replica.run().await.map_err(|what| StartError::Failed { cell, what })?;
         if otherwise == Otherwise::Found && shard.last().is_none() && shard.state().origin != 0 {
@@ -223,6 +234,8 @@ impl<R: Runtime> Replica<R> {
             desktop,
             core,
             peers: Arc::new(Peers::new(Arc::clone(&nudge))),
+            promises: Arc::new(Promises::new()),
+            machines: Arc::default(),
             running: Mutex::new(None),
             next_life: AtomicU64::new(0),
             turning: R::Mutex::new(()),
@@ -265,7 +278,7 @@ impl<R: Runtime> Replica<R> {
 
     /// Called at each heartbeat: silences a leader that cannot commit.
     pub fn judge_progress(&self) {
-        let timing = &self.desktop.config.timing;
+        let timing = &self.desktop.timing();
         let sample = self.engine().and_then(|raft| {
             let metrics = raft.metrics();
             let metrics = metrics.borrow_watched();
@@ -284,6 +297,11 @@ impl<R: Runtime> Replica<R> {
         if !self.peers.is_silent.swap(is_silent, Ordering::Relaxed) && is_silent {
             tracing::warn!(cell = %self.core.shard.cell, "this leader cannot commit in time, and lets the others elect another");
         }
+    }
+
+    /// Whether it has followed another leader.
+    fn has_promised(&self) -> bool {
+        self.core.shard.state().vote.is_some_and(|vote: Vote| vote.granted && vote.reign.leader != self.me())
     }
 
     /// Whether nobody else has what it has.
@@ -316,7 +334,7 @@ impl<R: Runtime> Replica<R> {
         let config = self.desktop.raft_config(self.core.desk.is_eligible()).validate().map_err(|error| error.to_string())?;
         let hands = self.desktop.hands;
         let storage = Storage::<R>::new(Arc::clone(&self.core.shard), hands, self.desktop.config.limits.message_bytes);
-        let machine = Machine::<R>::new(Arc::clone(&self.core), hands, me);
+        let machine = Machine::<R>::new(Arc::clone(&self.core), hands, me, Arc::clone(&self.machines));
         let network = super::peer::Network::new(self, me);
         let raft = Raft::new(me, Arc::new(config), network, storage, machine).await.map_err(|error| error.to_string())?;
         *lock(&self.running) = Some(raft.clone());
@@ -348,6 +366,38 @@ impl<R: Runtime> Replica<R> {
             // An error says that it had panicked; it is gone either way.
             let _ended = raft.shutdown().await;
         }
+    }
+
+    /// Runs the engine again with the times that are now in force, because it reads them only at its start.
+    async fn restart_engine(self: &Arc<Self>, old_lease: Duration) -> Result<(), String> {
+        let _turning = self.turning.lock().await;
+        let _no_snapshot = self.incoming.lock().await;
+        if self.engine().is_none() {
+            return Ok(());
+        }
+        self.stop_engine().await;
+        let shard = &self.core.shard;
+        self.core.desk.close(shard.state().vote.map_or(0, |vote| vote.reign.term));
+        let old = self.core.board.status();
+        let role = if old.role == Role::Leader { Role::Follower } else { old.role };
+        self.core.board.put(Status { role, leader: None, majority: false, ..old });
+        if self.has_promised() {
+            R::sleep(old_lease).await;
+        }
+        while Arc::strong_count(&self.machines) > 1 {
+            R::sleep(self.desktop.config.timing.heartbeat).await;
+        }
+        if self.closed.load(Ordering::SeqCst) {
+            return Ok(());
+        }
+        // A new engine takes all of the log for durable.
+        self.join(shard.state().origin).await.map_err(|error| error.to_string())?;
+        self.run().await?;
+        if self.closed.load(Ordering::SeqCst) {
+            self.stop_engine().await;
+            shard.end(Some("it was closed".into()));
+        }
+        Ok(())
     }
 
     /// What it holds is not to be trusted: whoever asks for it from now on is told its next life.
@@ -407,6 +457,15 @@ impl<R: Runtime> Replica<R> {
                 self.nudge.since(seen).await;
                 continue;
             };
+            let lease = Duration::from_millis(raft.config().election_timeout_max);
+            if lease.as_millis() != self.desktop.timing().election_max.as_millis() {
+                drop(raft);
+                if let Err(what) = self.restart_engine(lease).await {
+                    self.core.shard.end(Some(what.clone()));
+                    return self.core.board.put(Status { role: Role::Failed, failure: Some(what), ..self.at_rest() });
+                }
+                continue;
+            }
             let mut metrics = raft.server_metrics();
             // What is put up now is read after this mark: only later news wakes.
             drop(metrics.borrow_and_update());
@@ -415,7 +474,6 @@ impl<R: Runtime> Replica<R> {
             if self.compacting.swap(false, Ordering::SeqCst) {
                 detach::<R>(super::keeper::compact(Arc::clone(&self)));
             }
-            let lease = self.desktop.config.timing.election_max;
             let life = self.life();
             if let Select3::Second(Err(_)) = R::select3(self.nudge.since(seen), metrics.changed(), R::sleep(lease)).await {
                 // Nobody tells it more: the engine was stopped, or it panicked on a promise that was broken.
@@ -491,7 +549,7 @@ impl<R: Runtime> Replica<R> {
         if voters.contains(&me) {
             lock(&self.repair).take();
         }
-        let lease = self.desktop.config.timing.election_max;
+        let lease = self.desktop.timing().election_max;
         let acknowledged = metrics.last_quorum_acked.is_some_and(|at| openraft::Instant::elapsed(&*at) <= lease);
         let (voter_nodes, learner_nodes) = nodes(&members, &voters);
         Status {
@@ -585,10 +643,13 @@ impl<R: Runtime> Engine for Arc<Replica<R>> {
         if metrics.state != ServerState::Leader || !votes || self.core.desk.is_sealed() {
             return false;
         }
-        // A voter promises an election's longest span from the moment in which it heard the leader; a quarter is left to clocks that differ.
-        let lease = self.desktop.config.timing.election_max * 3 / 4;
+        // A voter promises at least the configured election's longest span from the moment in which it heard the leader.
+        let is_within = |lease| metrics.last_quorum_acked.is_some_and(|at| openraft::Instant::elapsed(&*at) < reliable_part(lease));
+        let voters = metrics.membership_config.membership().get_joint_config();
         metrics.membership_config.voter_ids().count() == 1
-            || metrics.last_quorum_acked.is_some_and(|at| openraft::Instant::elapsed(&*at) < lease)
+            || is_within(self.desktop.config.timing.election_max)
+            || is_within(Duration::from_millis(raft.config().election_timeout_max))
+                && self.promises.hold(metrics.id, metrics.current_term, voters)
     }
 
     fn counts(&self) -> Counts {

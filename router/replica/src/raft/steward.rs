@@ -78,7 +78,7 @@ async fn step_aside<R: Runtime>(replica: Arc<Replica<R>>) {
         }
     }
     // Until the other one is heard of; it is tried again if nobody is.
-    R::sleep(replica.desktop.config.timing.election_max * 2).await;
+    R::sleep(replica.desktop.timing().election_max * 2).await;
     replica.leaving.store(false, Ordering::SeqCst);
     replica.nudge.raise();
 }
@@ -225,7 +225,7 @@ async fn identify<R: Runtime>(replica: &Arc<Replica<R>>, node: NodeId) -> Result
 async fn ask_who<R: Runtime>(replica: &Arc<Replica<R>>, node: NodeId) -> Result<(Member, bool), ChangeError> {
     let unfit = |what: String| ChangeError::Unfit { node, what };
     let way = Way::new(replica, replica.me(), Member { node, life: 0 });
-    let deadline = replica.desktop.config.timing.append;
+    let deadline = replica.desktop.timing().append;
     match way.ask(&Question::Who, deadline).await {
         Ok(Answer::Life { life, origin, eligible }) if origin == 0 || origin == replica.core.shard.state().origin => {
             Ok((Member { node, life }, eligible))
@@ -296,7 +296,7 @@ pub async fn barrier<R: Runtime>(replica: Arc<Replica<R>>) -> Result<Index, Barr
     let raft = replica.engine().ok_or(BarrierError::NoLeader)?;
     let leader = raft.metrics().borrow_watched().current_leader.ok_or(BarrierError::NoLeader)?;
     let way = Way::new(&*replica, replica.me(), leader);
-    match way.ask(&Question::Barrier, replica.desktop.config.timing.append).await {
+    match way.ask(&Question::Barrier, replica.desktop.timing().append).await {
         Ok(Answer::Barrier(index)) => Ok(Index(index)),
         Ok(_) => Err(BarrierError::NoLeader),
         Err(Unanswered::Again(what) | Unanswered::Later(what)) => Err(BarrierError::NoMajority { what }),

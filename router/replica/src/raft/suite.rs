@@ -73,7 +73,7 @@ impl StoreBuilder<Types<Tokio>, Storage<Tokio>, Machine<Tokio>> for Build {
             }
         });
         let storage = Storage::new(shard, Hands::Inline, 1 << 20);
-        Ok(((), storage, Machine::new(Arc::new(core), Hands::Inline, Member::from(7))))
+        Ok(((), storage, Machine::new(Arc::new(core), Hands::Inline, Member::from(7), Arc::default())))
     }
 }
 

@@ -18,7 +18,7 @@ use std::sync::{Arc, OnceLock};
 use tidegate_model::TenantId;
 
 /// The kinds that span shards or belong to one. A test of the table of kinds keeps this list right.
-const MERGED: [u8; 11] = [1, 6, 7, 45, 46, 47, 50, 51, 52, 70, 71];
+const MERGED: [u8; 12] = [1, 6, 7, 45, 46, 47, 50, 51, 52, 70, 71, 72];
 
 /// How many changes of single documents a node can make at once.
 const TURNS: usize = 32;

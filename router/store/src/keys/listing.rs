@@ -28,7 +28,9 @@ enum Entry {
 struct SharedEntry {
     slot: u32,
     generation: u32,
-    is_grave: bool,
+    /// False for a grave, and for the blank of a tenant that has left.
+    has_secret: bool,
+    is_blank: bool,
 }
 
 impl Listing {
@@ -51,8 +53,11 @@ impl Listing {
                 Slot::Key(held) => match held.shared.map(|mark| mark.version) {
                     None => Entry::Key { draw: held.draw, is_first: held.is_first },
                     Some(version) => {
-                        let (slot, generation, is_grave) = (listing.slots.len() as u32, version.generation, version.is_grave);
-                        listing.shared.insert((held.tenant, held.conversation), SharedEntry { slot, generation, is_grave });
+                        let is_blank = held.is_blank();
+                        let has_secret = !version.is_grave && !is_blank;
+                        let entry =
+                            SharedEntry { slot: listing.slots.len() as u32, generation: version.generation, has_secret, is_blank };
+                        listing.shared.insert((held.tenant, held.conversation), entry);
                         Entry::Nothing
                     }
                 },
@@ -82,9 +87,11 @@ impl Listing {
             (_, Some(Entry::Destroyed)) => false,
             (_, Some(Entry::Nothing | Entry::Damaged) | None) => true,
         };
-        // A later generation follows an erasure.
-        let is_kept = |name, old: &SharedEntry| newer.shared.get(name).is_some_and(|new| new.generation >= old.generation);
-        let shared = self.shared.iter().filter(|(name, old)| !old.is_grave && !is_kept(*name, old)).map(|(_, old)| old.slot);
+        // A later generation follows an erasure. A blank is none.
+        let is_kept = |name, old: &SharedEntry| {
+            newer.shared.get(name).is_some_and(|new| (new.generation, !new.is_blank) >= (old.generation, true))
+        };
+        let shared = self.shared.iter().filter(|(name, old)| old.has_secret && !is_kept(*name, old)).map(|(_, old)| old.slot);
         by_file((0..).zip(&self.slots).filter(is_lost).map(|(slot, _)| slot).chain(shared))
     }
 }

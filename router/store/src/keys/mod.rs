@@ -17,9 +17,11 @@
 //! Drive it: [`Keys::open`], [`Keys::erase`]. It refuses to know the log, tokens and who may erase whom.
 
 mod cache;
+pub(crate) mod copies;
 pub(crate) mod expiry;
 mod files;
 mod form;
+pub(crate) mod growth;
 mod index;
 mod listing;
 mod ranges;
@@ -180,7 +182,7 @@ impl Keys {
         let inner = Inner {
             _upkeep: upkeep,
             claims: Mutex::default(),
-            mark: u32::from_le_bytes(std::array::from_fn(|i| blake3::hash(&table.files.wrap.0).as_bytes()[16 + i])) & MARK_BITS,
+            mark: mark_of(&table.files.wrap),
             clock,
             has_told: AtomicBool::new(false),
             shared,
@@ -372,7 +374,12 @@ impl Keys {
     fn unseal(&self, bytes: &[u8]) -> Unsealed {
         let Some(sealed) = Sealed::read(bytes) else { return Unsealed::Broken };
         match self.secret(sealed.key) {
-            Ok(secret) => sealed.open(&secret).map_or(Unsealed::Broken, Unsealed::Text),
+            Ok(secret) => match sealed.open(&secret) {
+                Some(text) => Unsealed::Text(text),
+                // Another key had taken its slot before the node grew into a cluster.
+                None if self.is_named_by_slot(sealed.key) => Unsealed::Erased,
+                None => Unsealed::Broken,
+            },
             Err(why) => why,
         }
     }
@@ -459,6 +466,10 @@ impl Keys {
         let secret = self.secret(FileKey::named(head)?).ok()?;
         Some(FileKey::of(&secret, head))
     }
+}
+
+fn mark_of(wrap: &Secret) -> u32 {
+    u32::from_le_bytes(std::array::from_fn(|i| blake3::hash(&wrap.0).as_bytes()[16 + i])) & MARK_BITS
 }
 
 fn sealed_name(secret: &Secret, key: KeyId, id: u128, name: &str) -> String {

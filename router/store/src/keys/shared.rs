@@ -171,7 +171,20 @@ impl Keys {
     }
 
     pub(in crate::keys) fn shared_secret(&self, key: KeyId) -> Result<Secret, Unsealed> {
-        let (by, generation) = (By::Base(key.number() >> GENERATION_BITS), key.number() as u32 % GENERATIONS);
+        match self.secret_of(key.number() >> GENERATION_BITS, key.number() as u32 % GENERATIONS) {
+            Err(Unsealed::Elsewhere) => self.secret_of(super::growth::base_of(key), 1),
+            found => found,
+        }
+    }
+
+    /// Whether a key that was found here is named as on a standalone node.
+    pub(in crate::keys) fn is_named_by_slot(&self, key: KeyId) -> bool {
+        let by = By::Base(key.number() >> GENERATION_BITS);
+        self.is_shared() && self.table.find(by).is_ok_and(|cache| cache.held(by).is_none())
+    }
+
+    fn secret_of(&self, base: u64, generation: u32) -> Result<Secret, Unsealed> {
+        let by = By::Base(base);
         let cache = self.table.find(by).map_err(|_| Unsealed::Elsewhere)?;
         let Some((held, mark)) = cache.held(by).and_then(|(_, held)| Some((held, held.shared?))) else {
             return Err(Unsealed::Elsewhere);

@@ -2,9 +2,11 @@
 
 use super::database::{RecordDb, connect, failed};
 use rusqlite::{Connection, params};
+use std::collections::BTreeSet;
 use std::io;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
+use tidegate_model::TenantId;
 
 const SELECTED: &str = "kind = ?1 AND (?2 IS NULL OR key = ?2) AND body IS NOT NULL";
 
@@ -48,17 +50,23 @@ pub fn copy_selected(from: &Path, to: &Path, selections: &[Selection]) -> io::Re
 }
 
 impl RecordDb {
-    /// Adds the records of another database, or of such a copy, that this one lacks. Returns how many, for each selection. It is
-    /// outside any log, so the node must not be running.
+    /// Adds the records of another database, or of such a copy, that this one lacks. Returns how many, for each selection. It
+    /// leaves out the tenants in `except`. It is outside any log, so the node must not be running.
     ///
     /// # Errors
     /// Of either disk; nothing has changed then.
-    pub fn add_missing<const N: usize>(&self, from: &Path, selections: &[Selection; N]) -> io::Result<[usize; N]> {
+    pub fn add_missing<const N: usize>(
+        &self,
+        from: &Path,
+        selections: &[Selection; N],
+        except: &BTreeSet<TenantId>,
+    ) -> io::Result<[usize; N]> {
+        let except = except.iter().map(|tenant| tenant.0.to_string()).collect::<Vec<_>>().join(",");
         let add = |db: &Connection| {
             db.execute("UPDATE main.state SET revision = revision + 1", [])?;
             let insert = format!(
                 "INSERT OR REPLACE INTO main.record SELECT tenant, ?3, key, (SELECT revision FROM main.state), NULL, NULL, body, checksum
-                FROM other.record AS theirs WHERE {SELECTED} AND NOT EXISTS (SELECT 1 FROM main.record AS own
+                FROM other.record AS theirs WHERE {SELECTED} AND tenant NOT IN ({except}) AND NOT EXISTS (SELECT 1 FROM main.record AS own
                     WHERE own.tenant = theirs.tenant AND own.kind IN (?1, ?3) AND own.key = theirs.key AND own.body IS NOT NULL)"
             );
             let count = "INSERT OR REPLACE INTO main.tally SELECT tenant, kind, count(body) FROM main.record WHERE kind = ?1 GROUP BY tenant";

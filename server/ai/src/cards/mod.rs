@@ -110,7 +110,11 @@ impl Cards {
             let Some((conversation, after)) = sample.follow.filter(|_| began.elapsed() < within) else { continue };
             let (contact, age_ms) = (sample.contact, now.0.saturating_sub(sample.first_shown_ms));
             let (solved, is_final) = if sample.cards.values().any(|verdict| *verdict == Verdict::Used) {
-                record::outcome(&self.transcript(tenant, conversation, after).await.unwrap_or_default(), contact, now)
+                match self.transcript(tenant, conversation, after).await {
+                    Ok(items) => record::outcome(&items, contact, now),
+                    Err(PortError::Unknown) => record::outcome(&[], contact, now),
+                    Err(_) => continue,
+                }
             } else {
                 (None, age_ms > DAY.0)
             };

@@ -11,7 +11,6 @@ use std::time::Duration;
 use tidegate_channels::internal::{Dispatched, NotStarted, OutboundAttempt};
 use tidegate_model::internal::campaign::{AttemptAct, AttemptKey, AttemptResult};
 use tidegate_model::limits::BODY_BYTES_MAX;
-use tidegate_model::port::Ingress as _;
 use tidegate_model::{ConversationId, QueueName};
 use tidegate_services::internal::not_running;
 
@@ -37,8 +36,10 @@ impl Launch {
         let (parts, is_call) = (&tenant.parts, settings.channel == Channel::Voice);
         let account = parts.accounts.find(tenant.id, &settings.account).filter(|account| account.channel == settings.channel);
         let account = account.ok_or_else(not_running)?.id;
-        let is_blocked = |customer| tenant.node().is_blocked(tenant.id, ConversationId::NONE, customer);
-        if !is_call && row.customer_ids(tenant.id).any(is_blocked) {
+        let unread = |_| NotStarted::Unavailable("The blocked customers cannot be read".to_owned());
+        if !is_call
+            && tidegate_router::internal::is_any_blocked(tenant.node(), tenant.id, row.customer_ids(tenant.id)).map_err(unread)?
+        {
             return Err(NotStarted::Invalid("The customer is blocked".to_owned()));
         }
         let attempt = OutboundAttempt {

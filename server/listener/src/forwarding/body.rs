@@ -57,7 +57,8 @@ impl Content {
 /// What a request holds until its response has ended.
 pub(super) struct Held {
     pub draining: watch::Receiver<bool>,
-    pub _place: Option<OwnedSemaphorePermit>,
+    /// Among all requests to the node, and among its files.
+    pub _places: [Option<OwnedSemaphorePermit>; 2],
 }
 
 struct Relayed {

@@ -1,7 +1,7 @@
 //! The receiving end: answers the requests that other nodes pass on, with this node's routes. It never passes one on again.
 
 use super::body::{Held, relay_response};
-use super::client::{ALL_WINDOWS_BYTES, HEAD_BYTES_MAX, REQUESTS_MAX, WINDOW_BYTES};
+use super::client::{ALL_WINDOWS_BYTES, FILE_WINDOW_BYTES_MAX, HEAD_BYTES_MAX, REQUESTS_MAX, WINDOW_BYTES};
 use super::{CLIENT, ELSEWHERE, Forwarder, TENANT, TOPIC, drain_begins, route, tunnel};
 use axum::Router;
 use axum::body::Body;
@@ -14,13 +14,14 @@ use hyper::server::conn::http2::Builder;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use std::convert::Infallible;
+use std::io::{self, Cursor};
 use std::net::SocketAddr;
 use std::str::FromStr;
 use std::sync::Arc;
 use tidegate_http::internal::Elsewhere;
 use tidegate_model::TenantId;
 use tidegate_wire::internal::host_streams;
-use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, join, split};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tower::Service;
@@ -74,16 +75,41 @@ fn take<T: FromStr>(request: &mut Request, name: HeaderName) -> Option<T> {
     request.headers_mut().remove(name)?.to_str().ok()?.parse().ok()
 }
 
+/// Reads the client's preface and first frame, which has its settings (RFC 9113, 3.4). Returns those bytes and the window that
+/// the client gives each response: it knows the distance, and has chosen what requests should get too.
+async fn read_opening(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<(Vec<u8>, u32)> {
+    const PREFACE_BYTES: usize = 24;
+    const SETTINGS_AT: usize = PREFACE_BYTES + 9;
+    const INITIAL_WINDOW_SIZE: [u8; 2] = [0, 4];
+    let mut opening = vec![0; SETTINGS_AT];
+    stream.read_exact(&mut opening).await?;
+    let length = u16::from_be_bytes([opening[PREFACE_BYTES + 1], opening[PREFACE_BYTES + 2]]);
+    opening.resize(SETTINGS_AT + usize::from(length), 0);
+    stream.read_exact(&mut opening[SETTINGS_AT..]).await?;
+    let window = opening[SETTINGS_AT..].chunks(6).find_map(|setting| setting.strip_prefix(&INITIAL_WINDOW_SIZE)?.try_into().ok());
+    let window_bytes = window.map_or(WINDOW_BYTES, u32::from_be_bytes).clamp(WINDOW_BYTES, FILE_WINDOW_BYTES_MAX);
+    Ok((opening, window_bytes))
+}
+
 /// Serves one node's connection.
 pub(super) async fn serve(
-    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+    mut stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
     handler: Handler,
     mut draining: watch::Receiver<bool>,
 ) {
+    let (opening, window_bytes) = tokio::select! {
+        read = read_opening(&mut stream) => match read {
+            Ok(read) => read,
+            Err(_) => return,
+        },
+        () = drain_begins(&mut draining) => return,
+    };
+    let (reader, writer) = split(stream);
+    let stream = join(Cursor::new(opening).chain(reader), writer);
     let of_requests = draining.clone();
     let service = service_fn(move |request: Request<Incoming>| {
         let (request, handler) = (request.map(Body::new), Arc::clone(&handler));
-        let held = Held { draining: of_requests.clone(), _place: None };
+        let held = Held { draining: of_requests.clone(), _places: [None, None] };
         async move {
             let is_tunnel = request.method() == Method::CONNECT;
             Ok::<_, Infallible>(if is_tunnel {
@@ -95,7 +121,7 @@ pub(super) async fn serve(
     });
     let mut builder = Builder::new(TokioExecutor::new());
     builder
-        .initial_stream_window_size(WINDOW_BYTES)
+        .initial_stream_window_size(window_bytes)
         .initial_connection_window_size(ALL_WINDOWS_BYTES)
         .max_concurrent_streams(REQUESTS_MAX)
         .max_header_list_size(2 * HEAD_BYTES_MAX)

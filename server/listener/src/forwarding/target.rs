@@ -59,7 +59,7 @@ pub(super) fn may_cross_regions(path: &str) -> bool {
     let mut segments = rest.split('/');
     match [(); 3].map(|()| segments.next()) {
         [Some("tenants"), _, part] => matches!(part, None | Some("suspend" | "resume" | "deletion" | "move")),
-        [Some("web" | "desk" | "voice" | "mail" | "callbacks"), ..] => false,
+        [Some("web" | "desk" | "voice" | "mail" | "callbacks" | "backups"), ..] => false,
         _ => true,
     }
 }

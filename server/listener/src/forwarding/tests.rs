@@ -92,11 +92,11 @@ impl Pair {
         let counted = Arc::clone(&given);
         let handler: Handler = Arc::new(move |request| Box::pin(answer(request, Arc::clone(&counted))));
         let host = tokio::spawn(serve(far, handler, drains[0].subscribe()));
-        Self { sender: connect(near).await.expect("a connection"), drains, host, given }
+        Self { sender: connect(near, WINDOW_BYTES).await.expect("a connection"), drains, host, given }
     }
 
     async fn send(&self, path: &str, body: Body) -> Result<Response, Failure> {
-        let held = Held { draining: self.drains[1].subscribe(), _place: None };
+        let held = Held { draining: self.drains[1].subscribe(), _places: [None, None] };
         exchange(self.sender.clone(), Request::post(path).body(body).expect("a request"), held).await
     }
 
@@ -168,7 +168,7 @@ async fn an_upgrade_joins_the_client_to_the_other_nodes_handler() {
     let (pair, (mut client, accepted)) = (Pair::start().await, duplex(1_024));
     let (sender, draining) = (pair.sender.clone(), pair.drains[1].subscribe());
     let service = service_fn(move |request: Request<Incoming>| {
-        let response = exchange(sender.clone(), request.map(Body::new), Held { draining: draining.clone(), _place: None });
+        let response = exchange(sender.clone(), request.map(Body::new), Held { draining: draining.clone(), _places: [None, None] });
         async move { Ok::<_, Infallible>(response.await.expect("a response")) }
     });
     tokio::spawn(hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(accepted), service).with_upgrades());

@@ -8,6 +8,7 @@ mod acceptor;
 mod certificate;
 mod connection;
 mod proxy;
+mod readiness;
 mod screen;
 mod service;
 mod stream;
@@ -16,7 +17,7 @@ pub use acceptor::bind;
 pub use screen::{Screen, screen_with_cells};
 
 use crate::forwarding::Forwarder;
-use crate::settings::{HttpSettings, trusted_networks};
+use crate::settings::{HttpSettings, drain_delay_s, trusted_networks};
 use acceptor::Acceptor;
 use anyhow::ensure;
 use axum::serve::{IncomingStream, Listener};
@@ -25,6 +26,7 @@ use connection::{Connection, Timeouts};
 use futures_util::future::BoxFuture;
 use parking_lot::RwLock;
 use proxy::Proxies;
+use readiness::Readiness;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use service::{Requests, Routes};
 use std::convert::Infallible;
@@ -72,6 +74,7 @@ pub struct Admission {
     settings: HttpSettings,
     certificate: Option<Arc<Certificate>>,
     proxies: RwLock<Proxies>,
+    readiness: Readiness,
     limit: AtomicU64,
     /// Descriptors of the process that are not accepted connections, at the last count.
     other_files: AtomicU64,
@@ -138,6 +141,15 @@ impl Admission {
     /// The count that a connection belongs to.
     const fn count(&self, is_surplus: bool) -> &AtomicU64 {
         if is_surplus { &self.surplus } else { &self.open }
+    }
+}
+
+/// Fails `/readyz` from now on, and waits for the drain delay. It waits only once, so dropping the future ends the delay.
+pub async fn announce_drain(admission: &Admission) {
+    let delay = admission.readiness.stop(drain_delay_s(&admission.settings).map(Duration::from_secs));
+    if !delay.is_zero() {
+        tracing::info!(seconds = delay.as_secs(), "not ready any more; serving until load balancers have noticed");
+        tokio::time::sleep(delay).await;
     }
 }
 

@@ -16,6 +16,7 @@ use std::net::SocketAddr;
 use std::ops::ControlFlow::{Break, Continue};
 use std::sync::Arc;
 use std::task::{Context, Poll};
+use tidegate_http::Problem;
 use tower::Service;
 
 /// What a connection beyond the limit may request. A full node is healthy, and must not be restarted or drop out of monitoring.
@@ -55,18 +56,27 @@ impl Requests {
     }
 
     async fn route(&self, request: Request) -> Response {
+        let readiness = &self.routes.admission.readiness;
+        let is_poll = request.uri().path() == "/readyz";
+        if is_poll && readiness.is_stopping() {
+            return ([(header::CACHE_CONTROL, "no-store")], Problem::of("closed", "the node is draining")).into_response();
+        }
         let screened = match &self.routes.screen {
             Some(screen) => screen.check(request, &self.client).await,
             None => Continue(request),
         };
-        match screened {
+        let response = match screened {
             Break(refusal) => refusal,
             Continue(request) => match self.routes.forwarder.as_ref().filter(|forwarder| forwarder.is_needed()) {
                 // Boxed, so that other requests do not carry the room for its state.
                 Some(forwarder) => Box::pin(forwarder.handle(&self.routes.router, request)).await,
                 None => self.routes.router.clone().call(request).await.into_response(),
             },
+        };
+        if is_poll && response.status().is_success() {
+            readiness.note_poll();
         }
+        response
     }
 }
 

@@ -45,11 +45,11 @@ fn is_nightly() -> bool {
 
 impl Rig {
     fn new(seed: u64) -> Self {
-        Self::with(seed, "")
+        Self::with(seed, "", Weather::default())
     }
 
-    /// With more at the top of every configuration.
-    fn with(seed: u64, settings: &str) -> Self {
+    /// With more at the top of every configuration, and weather from the first datagram on.
+    fn with(seed: u64, settings: &str, weather: Weather) -> Self {
         let (stand, relay) = Stand::prepared(|files, port| {
             let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/serve/cluster/rig/slow_disk.c");
             let built =
@@ -61,12 +61,8 @@ impl Rig {
                 std::fs::write(file, format!("{settings}{}", std::fs::read_to_string(file).expect("a configuration")))
                     .expect("written");
             }
-            for (from, to) in relay::pairs() {
-                let text = std::fs::read_to_string(&files[from]).expect("a configuration");
-                let [real, relayed] = [nodes[to], relay.address(from, to)].map(|address| format!("address = \"{address}\""));
-                assert!(text.contains(&real), "{text}");
-                std::fs::write(&files[from], text.replace(&real, &relayed)).expect("written");
-            }
+            relay.put_into(files, nodes, '"');
+            relay.set(weather);
             relay
         });
         Self { stand, net: Net::Relay(relay) }

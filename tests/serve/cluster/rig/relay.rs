@@ -6,6 +6,8 @@
 
 use std::collections::BTreeMap;
 use std::net::{SocketAddr, UdpSocket};
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::{Duration, Instant};
 use tidegate_journal::rng::SplitMix64;
@@ -45,6 +47,7 @@ pub struct Relay {
 struct Way {
     inlet: UdpSocket,
     weather: Arc<Mutex<Weather>>,
+    most_bytes: Arc<AtomicUsize>,
 }
 
 /// Every direction: from whom, to whom.
@@ -54,13 +57,16 @@ pub fn pairs() -> impl Iterator<Item = (usize, usize)> {
 
 impl Relay {
     pub fn between(nodes: [SocketAddr; 3], seed: u64) -> Self {
-        let bound = |pair| (pair, Way { inlet: UdpSocket::bind("127.0.0.1:0").expect("a port"), weather: Arc::default() });
+        let way =
+            || Way { inlet: UdpSocket::bind("127.0.0.1:0").expect("a port"), weather: Arc::default(), most_bytes: Arc::default() };
+        let bound = |pair| (pair, way());
         let ways: BTreeMap<_, _> = pairs().map(bound).collect();
         let mut seeds = SplitMix64::new(seed);
         for (from, to) in pairs() {
             let [inlet, outlet] = [(from, to), (to, from)].map(|pair| ways[&pair].inlet.try_clone().expect("a socket"));
             let (weather, random) = (Arc::downgrade(&ways[&(from, to)].weather), SplitMix64::new(seeds.next_u64()));
-            std::thread::spawn(move || carry(&inlet, (&outlet, nodes[to]), &weather, random));
+            let most_bytes = Arc::clone(&ways[&(from, to)].most_bytes);
+            std::thread::spawn(move || carry(&inlet, (&outlet, nodes[to]), &weather, &most_bytes, random));
         }
         Self { ways }
     }
@@ -68,6 +74,21 @@ impl Relay {
     /// Where one node finds another.
     pub fn address(&self, from: usize, to: usize) -> SocketAddr {
         self.ways[&(from, to)].inlet.local_addr().expect("an address")
+    }
+
+    /// Has each configuration name the other nodes by the relay's addresses.
+    pub fn put_into(&self, files: &[PathBuf], nodes: [SocketAddr; 3], quote: char) {
+        for (from, to) in pairs() {
+            let text = std::fs::read_to_string(&files[from]).expect("a configuration");
+            let [real, relayed] = [nodes[to], self.address(from, to)].map(|address| format!("address = {quote}{address}{quote}"));
+            assert!(text.contains(&real), "{text}");
+            std::fs::write(&files[from], text.replace(&real, &relayed)).expect("written");
+        }
+    }
+
+    /// The most bytes that were under way at once in one direction.
+    pub fn most_bytes(&self, from: usize, to: usize) -> usize {
+        self.ways[&(from, to)].most_bytes.load(Relaxed)
     }
 
     /// The same weather everywhere; it ends every cut.
@@ -91,7 +112,13 @@ impl Relay {
     }
 }
 
-fn carry(inlet: &UdpSocket, (outlet, to): (&UdpSocket, SocketAddr), weather: &Weak<Mutex<Weather>>, mut random: SplitMix64) {
+fn carry(
+    inlet: &UdpSocket,
+    (outlet, to): (&UdpSocket, SocketAddr),
+    weather: &Weak<Mutex<Weather>>,
+    most_bytes: &AtomicUsize,
+    mut random: SplitMix64,
+) {
     let mut under_way: BTreeMap<(Instant, u64), Vec<u8>> = BTreeMap::new();
     let (mut buffer, mut line_free, mut count) = (vec![0; 1 << 16], Instant::now(), 0);
     while let Some(weather) = weather.upgrade() {
@@ -111,6 +138,7 @@ fn carry(inlet: &UdpSocket, (outlet, to): (&UdpSocket, SocketAddr), weather: &We
                 under_way.insert((line_free + late, count), buffer[..bytes].to_vec());
             }
         }
+        most_bytes.fetch_max(under_way.values().map(Vec::len).sum(), Relaxed);
         while let Some(due) = under_way.first_entry().filter(|first| first.key().0 <= now) {
             // Its node may be dead.
             let _sent = outlet.send_to(&due.remove(), to);

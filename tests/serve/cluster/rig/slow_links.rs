@@ -1,9 +1,11 @@
 //! Links that carry everything, but late.
 
 use super::Rig;
-use super::relay::{Cut, Weather};
-use crate::serve::talk::soon;
+use super::relay::{Cut, Relay, Weather};
+use crate::serve::shards::stand::{Plan, Stand};
+use crate::serve::talk::{page_items, soon};
 use futures_util::future::join_all;
+use serde_json::json;
 use std::time::Duration;
 use tidegate_channels::client::Begin;
 use tokio::task::block_in_place;
@@ -34,7 +36,7 @@ async fn a_leader_behind_a_slow_link_gives_way_and_is_not_ready() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn distance_between_the_nodes_refuses_nobody() {
-    let rig = Rig::with(6, "admission.runtime_delay_ms = 1000\n");
+    let rig = Rig::with(6, "admission.runtime_delay_ms = 1000\n", Weather::default());
     let follower = (rig.converged() + 1) % 3;
     rig.set(late(30));
     let customers = (0..60).map(async |number| {
@@ -44,4 +46,85 @@ async fn distance_between_the_nodes_refuses_nobody() {
     });
     join_all(customers).await;
     assert!(rig.stand.metrics(follower).contains("\ntidegate_admission_refused_total{tenant=\"1\"} 0\n"));
+}
+
+/// Waits until every node has recorded that it promises longer leases.
+fn until_times_are_longer(rig: &Rig) {
+    let is_marker = |entry: std::fs::DirEntry| entry.file_name().to_string_lossy().starts_with("distance-");
+    for at in 0..3 {
+        let log = rig.stand.directory(at).join("cluster");
+        let has_marker = |_: &serde_json::Value| std::fs::read_dir(&log).expect("its log").flatten().any(is_marker);
+        block_in_place(|| rig.stand.until(at, "longer election times", has_marker));
+    }
+}
+
+/// A whole contact, and a write to the record store, at two nodes.
+async fn is_served(rig: &Rig, nodes: [usize; 2], agent: usize) {
+    let mut page = rig.page(nodes[0]).await;
+    let mut desk = rig.desk(agent, nodes[1]).await;
+    let claim = crate::serve::talk::meet(&mut page, &mut desk).await;
+    let answer = soon("an answer", desk.send_text(&claim.claim, "hello")).await;
+    page_items(&mut page, answer.n).await;
+    soon("the end", desk.end(&claim.claim)).await;
+    soon("the wrap-up", desk.wrap_up(&claim.claim, "sold")).await;
+    soon("a pause", desk.pause("lunch")).await;
+    let path = format!("/v1/tenants/1/resources/inbox/inbox-{agent}");
+    let written = block_in_place(|| rig.stand.ask(nodes[0], "PUT", &path, &json!({ "settings": {} })));
+    assert_eq!(written.status, 201, "{}", written.text);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn voters_200_ms_apart_form_a_cluster_keep_their_leader_and_replace_a_dead_one() {
+    let mut rig = Rig::with(7, "admission.runtime_delay_ms = 1000\n", late(100));
+    until_times_are_longer(&rig);
+    let leader = rig.converged();
+    let others = [(leader + 1) % 3, (leader + 2) % 3];
+    let term = |rig: &Rig| rig.stand.status(leader)["cluster"]["term"].as_u64().expect("a term");
+    is_served(&rig, others, 0).await;
+    let before = term(&rig);
+    is_served(&rig, others, 1).await;
+    assert_eq!(term(&rig), before);
+
+    let leader = rig.converged();
+    rig.stand.kill(leader);
+    block_in_place(|| rig.stand.leader());
+    is_served(&rig, [(leader + 1) % 3, (leader + 2) % 3], 2).await;
+    block_in_place(|| rig.stand.restart(leader));
+    rig.converged();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn people_are_served_through_a_rise_in_distance() {
+    let rig = Rig::with(8, "admission.runtime_delay_ms = 1000\n", Weather::default());
+    rig.converged();
+    let people = super::people::People::begin(&rig).await;
+    people.all_are_served().await;
+    rig.set(late(70));
+    until_times_are_longer(&rig);
+    people.all_are_served().await;
+    rig.heal();
+    rig.converged();
+    people.end(&rig).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_file_passes_a_distant_edge_with_a_larger_window() {
+    const SMALL_WINDOW_BYTES: usize = 64 << 10;
+    let mut stand = Stand::written(Plan::of(&[1], 2));
+    let names = ["s1a", "e1", "e2"];
+    let nodes = names.map(|name| stand.address(name).parse().expect("an address"));
+    let relay = Relay::between(nodes, 9);
+    relay.put_into(&names.map(|name| stand.path(&format!("{name}.toml"))), nodes, '\'');
+    relay.set(late(50));
+    block_in_place(|| stand.start_missing());
+    let mut page = stand.customer("e1", 1).await;
+    soon("begin", page.begin(&Begin::default())).await;
+    let bytes = b"0123456789".repeat(200_000);
+    let file = soon("an upload", page.upload("a.txt", "text/plain", bytes.clone())).await;
+    soon("a file", page.send_file(&file)).await;
+    assert!(soon("a download", page.download(&file.file)).await == bytes);
+    for (from, to) in [(1, 0), (0, 1)] {
+        let most = relay.most_bytes(from, to);
+        assert!(most > SMALL_WINDOW_BYTES * 3 / 2, "at most {most} bytes were under way from {}", names[from]);
+    }
 }

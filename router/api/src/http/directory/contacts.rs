@@ -68,10 +68,14 @@ async fn served(api: &Api, headers: &HeaderMap, conversation: &str, action: &'st
     }
     note(api, tenant, seat, action, ("conversation", format!("{:032x}", conversation.0))).await?;
     // A ticket's customer is that of the conversation that it came from.
-    let first = api.node(tenant).any_transcript(tenant, conversation, 0, 1).await.unwrap_or_default();
-    let conversation = crate::http::summaries::ticket_origin(&first).unwrap_or(conversation);
-    let found = api.directory(tenant)?.find(&Identity::Conversation(conversation.0)).await;
-    Ok((tenant, found.and_then(|found| found.ok_or(Error::UnknownCustomer)).map_err(to_problem)?))
+    let first = api.node(tenant).any_transcript(tenant, conversation, 0, 1).await;
+    let conversation = first.as_deref().ok().and_then(crate::http::summaries::ticket_origin).unwrap_or(conversation);
+    let found = api.directory(tenant)?.find(&Identity::Conversation(conversation.0)).await.map_err(to_problem)?;
+    match (found, first) {
+        (Some(customer), _) => Ok((tenant, customer)),
+        (None, Ok(_) | Err(tidegate_model::port::PortError::Unknown)) => Err(to_problem(Error::UnknownCustomer)),
+        (None, Err(error)) => Err(Problem::of_port(&error)),
+    }
 }
 
 pub(super) async fn served_customer(

@@ -171,6 +171,19 @@ pub async fn left_out(api: &Api, tenant: TenantId) -> Result<Vec<(&'static str, 
     Ok(all)
 }
 
+/// Has sign-in sign with the first of these secrets and accept all of them, whatever they are at the time. `users_key` derives a
+/// key like the workplace's from a secret.
+pub fn follow_secrets(
+    api: &Api,
+    secrets: std::sync::Arc<dyn Fn() -> Vec<Vec<u8>> + Send + Sync>,
+    users_key: fn(&[u8]) -> [u8; 32],
+) {
+    if let Some(sign_in) = api.security().and_then(|security| security.oidc.as_ref()) {
+        tidegate_people::internal::sign_states_with(&sign_in.provider, secrets.clone());
+    }
+    api.people().attach_signing_keys(Box::new(move || secrets().iter().map(|secret| users_key(secret)).collect()));
+}
+
 /// How people sign in from now on. `map` is that of single sign-on, if the node has it.
 pub fn replace_sign_in(api: &Api, rules: SignInRules, map: Option<Vec<RoleOf>>) {
     api.people().replace_sign_in_rules(rules);
