@@ -6,7 +6,7 @@
 pub(crate) mod data_key;
 mod secrets;
 
-pub(crate) use secrets::{Secrets, Signing};
+pub(crate) use secrets::{MustRestart, Secrets, Signing};
 
 use crate::config::{Change, Membership, Node};
 use crate::data_dir::secret::fingerprint;

@@ -124,6 +124,7 @@ pub mod internal {
         Verdicts::new(dir, keys.collect::<anyhow::Result<_>>()?).read_all()
     }
 
+    pub use crate::server::must_restart;
     pub use crate::server::rehearsal::{Rehearsed, rehearse};
     pub use crate::server::stopped::StoppedNode;
 

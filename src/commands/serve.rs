@@ -12,6 +12,8 @@ use crate::standin::Platform;
 use crate::{l10n, supervise};
 use anyhow::{Context, anyhow};
 use serde_json::json;
+use std::io::Write;
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use tidegate_channels::channel::Check;
 use tidegate_email::{Email, settings::Settings};
@@ -21,7 +23,7 @@ use tidegate_router::auth::Role;
 use tidegate_router::http::{Rate, RateLimits};
 use tidegate_server::channels::web::Web;
 use tidegate_server::config::{self, Checked, Environment};
-use tidegate_server::internal::Edge;
+use tidegate_server::internal::{Edge, must_restart};
 use tidegate_server::system::random_token;
 use tidegate_server::{Account, ReloadError, Server, backup};
 use tokio::signal::unix::{SignalKind, signal};
@@ -115,7 +117,17 @@ async fn serve(
         checked.warnings().iter().for_each(|warning| tracing::warn!("{}", l10n::errors(warning, lang)));
         builder = builder.config_file(path).on_log_level(move |level| logs.set(level));
     }
-    let server = builder.checked(checked).start().await?;
+    // A new node waits here for its cluster, however long that takes.
+    let server = tokio::select! {
+        started = builder.checked(checked).start() => match started {
+            Err(error) if must_restart(Err(&error)) => return Err(restart(lang)),
+            started => started?,
+        },
+        _ = terminate.recv() => {
+            eprintln!("{}", lang.say("stopped; nothing acknowledged was lost", "已停止；已确认的内容均未丢失"));
+            return Ok(());
+        }
+    };
     if let Some(tenant) = first_tenant.filter(|_| inboxes.is_empty()) {
         inboxes = tidegate_server::internal::inbox_names(&server, tenant);
     }
@@ -148,7 +160,8 @@ async fn serve(
             "smtp": smtp, "smtp_sink": sink, "sip": server.listener("sip"), "sips": server.listener("sips"),
             "first_admin_link": first_admin,
         });
-        println!("{line}");
+        // Its reader may have gone before a restart in place.
+        let _or_unread = writeln!(std::io::stdout(), "{line}");
     } else if supervise::is_there() {
         // No token: this goes into the manager's journal, and stays there.
         println!("{} {base}", lang.say("serving on", "服务地址"));
@@ -188,6 +201,9 @@ async fn serve(
             _ = hang_up.recv() => reload(args.config.is_some(), &server, lang).await,
         }
     }
+    if must_restart(Ok(&server)) {
+        return Err(restart(lang));
+    }
     supervise::stopping();
     eprintln!("{}", lang.say("draining", "正在下线"));
     // A second signal ends the calls in progress.
@@ -202,6 +218,13 @@ async fn serve(
     }
     eprintln!("{}", lang.say("stopped; nothing acknowledged was lost", "已停止；已确认的内容均未丢失"));
     Ok(())
+}
+
+/// Starts the program again in this process, so that whoever started it notices nothing. Returns only if that fails.
+fn restart(lang: Lang) -> anyhow::Error {
+    eprintln!("{}", lang.say("restarting with the cluster's data key", "正在使用集群的数据密钥重新启动"));
+    let exec = |program| std::process::Command::new(program).args(std::env::args_os().skip(1)).exec();
+    anyhow!(std::env::current_exe().map_or_else(|error| error, exec)).context("the node cannot restart itself; start it again")
 }
 
 /// An edge has no data directory, draws no token and prints no agent's link.

@@ -2,6 +2,7 @@
 
 import json
 import random
+import re
 import secrets
 import shutil
 import signal
@@ -14,6 +15,7 @@ from client import Client
 from database import FIRST_PASSWORD, Database
 from waiting import PATIENCE_S, Stuck, wait_for
 
+RELOAD_OUTCOME = re.compile("reloaded:|reload refused|reload stopped")
 COMMON_SETTINGS = """
 segment_mib = 8
 prefault_mib = 0
@@ -170,8 +172,8 @@ class Installation:
         self.configure(node)
         known = len(self.output(node))
         node.process.send_signal(signal.SIGHUP)
-        said = wait_for(f"{node.name} to reload", lambda: self.output(node)[known:], lambda said: "reload" in said)
-        if "reloaded" not in said or "not reloaded" in said:
+        said = wait_for(f"{node.name} to reload", lambda: self.output(node)[known:], RELOAD_OUTCOME.search)
+        if "reloaded:" not in said:
             raise Stuck(f"{node.name} refused a reload: {said}")
 
     def move_data_away(self, node: Node) -> str:

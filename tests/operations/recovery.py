@@ -1,6 +1,7 @@
 """Back up, restore and rebuild. Only these may add to a ledger's losses."""
 
 import json
+from dataclasses import replace
 
 from checks import Fault
 from installation import Node
@@ -26,9 +27,13 @@ def take_backup(world: World) -> Backup:
     began_ms = now_ms()
     is_whole = world.backs_up_whole and installation.binary == world.new_binary
     shards = back_up_whole(world, name) if is_whole else back_up_directories(world, name)
-    for part in shards.values():
-        if not began_ms - STALENESS_MAX_MS <= part.as_of_ms <= now_ms():
+    earliest_ms = began_ms - STALENESS_MAX_MS
+    # A cluster node's directory is dated by its newest entry, which is old in an idle shard.
+    may_be_old = installation.is_cluster and not is_whole
+    for shard, part in shards.items():
+        if part.as_of_ms > now_ms() or (part.as_of_ms < earliest_ms and not may_be_old):
             world.record([Fault("backup misdated", f"{part.directory} began at {began_ms}, and states {part.as_of_ms}")])
+        shards[shard] = replace(part, as_of_ms=max(part.as_of_ms, earliest_ms))
     return Backup(name, is_whole, installation.is_cluster, installation.secret_files[0], shards, placement)
 
 

@@ -1,13 +1,13 @@
 //! A single node becomes the first node of a cluster. `golden/read_back.rs` does the same with each release's data.
 
-use super::shards::stand::{Plan, Stand};
+use super::shards::stand::{ADMIN, Plan, Stand};
 use serde_json::{Value, json};
 
 /// A customer of tenant 1 writes; gives the conversation.
 pub(super) fn write(stand: &Stand, at: &str, customer: &str, text: &str) -> String {
-    let begun = stand.ok(at, "POST", "/v1/tenants/1/conversations", &json!({ "account": 1, "customer": customer }));
+    let begun = stand.post(at, "/v1/tenants/1/conversations", &json!({ "account": 1, "customer": customer }));
     let conversation = begun["conversation"].as_str().expect("an id");
-    stand.ok(at, "POST", &format!("/v1/tenants/1/conversations/{conversation}/messages"), &json!({ "text": text }));
+    stand.post(at, &format!("/v1/tenants/1/conversations/{conversation}/messages"), &json!({ "text": text }));
     conversation.to_owned()
 }
 
@@ -22,8 +22,8 @@ pub(super) fn texts(stand: &Stand, at: &str, conversation: &str) -> Vec<String> 
 }
 
 fn erase(stand: &Stand, at: &str, conversation: &str) {
-    stand.ok(at, "POST", &format!("/v1/tenants/1/conversations/{conversation}/leave"), &json!({}));
-    stand.ok(at, "POST", &format!("/v1/tenants/1/conversations/{conversation}/erase"), &json!({}));
+    stand.post(at, &format!("/v1/tenants/1/conversations/{conversation}/leave"), &json!({}));
+    stand.post(at, &format!("/v1/tenants/1/conversations/{conversation}/erase"), &json!({}));
 }
 
 #[test]
@@ -36,7 +36,7 @@ fn a_killed_node_whose_log_has_partly_expired_grows_and_can_then_be_lost() {
     let old = write(&stand, "s1a", "old", "from the expired part");
     let filler = write(&stand, "s1a", "filler", "-");
     while !stand.path("s1a/wal-00000003.seg").exists() {
-        stand.ok("s1a", "POST", &format!("/v1/tenants/1/conversations/{filler}/messages"), &json!({ "text": "x".repeat(3_900) }));
+        stand.post("s1a", &format!("/v1/tenants/1/conversations/{filler}/messages"), &json!({ "text": "x".repeat(3_900) }));
     }
     let mut kept = String::new();
     for text in ["before a snapshot", "between two"] {
@@ -81,7 +81,7 @@ fn write_on(stand: &Stand, conversation: &str, text: &str) -> String {
     if conversation.is_empty() {
         return write(stand, "s1a", "kept", text);
     }
-    stand.ok("s1a", "POST", &format!("/v1/tenants/1/conversations/{conversation}/messages"), &json!({ "text": text }));
+    stand.post("s1a", &format!("/v1/tenants/1/conversations/{conversation}/messages"), &json!({ "text": text }));
     conversation.to_owned()
 }
 
@@ -95,4 +95,19 @@ fn a_node_that_cannot_grow_keeps_its_data_as_it_was() {
     stand.run("serve -c @s1b.toml").ends(1, &["list this node first"]);
     stand.start_alone("s1b");
     assert_eq!(texts(&stand, "s1b", &conversation), ["the lamp flickers"]);
+}
+
+#[test]
+fn a_new_cluster_with_shards_is_not_ready_before_it_has_its_tenants() {
+    let mut stand = Stand::written(Plan::of(&[1, 1], 0));
+    stand.launch(stand.names().into_iter().map(|name| (name.clone(), stand.serve(&name))).collect());
+    let begin = |tenant: u32| {
+        let body = json!({ "account": 1, "customer": "mei" });
+        stand.node("s1a").write(&format!("/v1/tenants/{tenant}/conversations"), ADMIN, &body)
+    };
+    while stand.ask("s1a", "GET", "/readyz", &Value::Null).status != 200 {
+        let answer = begin(2);
+        assert!([200, 201, 503].contains(&answer.status), "{}", answer.text);
+    }
+    assert!([200, 201].contains(&begin(1).status));
 }

@@ -107,6 +107,10 @@ mod nightly {
         let back_up = || tidegate_in(["backup", &dir, "s3://shop/monday", "--keys", &keys], &key);
         back_up().ends(0, &[]);
         back_up().ends(3, &["already holds a backup"]);
+        std::fs::write(site.path("backup.token"), Site::ADMIN).expect("written");
+        let whole = ["backup", "s3://shop/whole", "--at", &node.base(), "--token-file", &path(&site, "backup.token")];
+        assert!(tidegate_in(whole, &key).ends(0, &[]).out.contains("left out: the files in s3://shop/live"));
+        tidegate_in(["restore", "s3://shop/whole", &path(&site, "trial"), "--rehearse"], &key).ends(0, &[]);
         assert_eq!(server.objects("monday/data/keys/"), [""; 0]);
         node.kill();
         std::fs::remove_dir_all(&data).expect("removed");

@@ -34,9 +34,7 @@ async fn no_contact_id_and_no_webhook_id_is_used_again_after_two_restores_of_one
     let conversation = block_in_place(|| {
         stand.start_alone("s1a");
         let conversation = write(&stand, "s1a", "mei", "before");
-        stand.ok(
-            "s1a",
-            "POST",
+        stand.post("s1a",
             "/v1/tenants/1/webhooks",
             &json!({ "url": url, "types": ["message.from_customer"], "include_bodies": true }),
         );
@@ -46,14 +44,17 @@ async fn no_contact_id_and_no_webhook_id_is_used_again_after_two_restores_of_one
     let mut lost: Vec<Value> = Vec::new();
     for round in 1..=3 {
         block_in_place(|| {
-            let task = stand.ok("s1a", "POST", "/v1/tenants/1/contacts", &json!({ "account": 1 }))["contact"].clone();
+            let task = stand.post("s1a", "/v1/tenants/1/contacts", &json!({ "account": 1 }))["contact"].clone();
             for earlier in &lost {
                 let path = format!("/v1/tenants/1/contacts/{}", earlier.to_string().trim_matches('"'));
                 assert_eq!(stand.ask("s1a", "GET", &path, &Value::Null).status, 404, "{earlier} after {task}");
             }
             lost.push(task);
+            // A report covers the contacts on both sides of the jump.
+            let open = || stand.ask("s1a", "GET", "/v1/tenants/1/reports/queues", &Value::Null).json()["total"]["open"].clone();
+            stand.until("the report", || open() == 2);
             let path = format!("/v1/tenants/1/conversations/{conversation}/messages");
-            stand.ok("s1a", "POST", &path, &json!({ "text": format!("round {round}") }));
+            stand.post("s1a", &path, &json!({ "text": format!("round {round}") }));
             let numbers: Vec<_> =
                 stand.get("s1a", &path)["items"].as_array().expect("items").iter().map(|item| item["n"].clone()).collect();
             assert_eq!(json!(numbers), json!(Vec::from_iter(1..=numbers.len())));
@@ -81,8 +82,8 @@ async fn a_restored_shard_gives_up_a_tenant_that_has_left_and_can_take_it_back()
             stand.run(&words).ends(0, &[]);
             stand.until("the move to end", is_settled);
         };
-        stand.ok("s1a", "POST", "/v1/tenants/1/webhooks", &json!({ "url": url, "types": ["contact.ended"] }));
-        let task = stand.ok("s1a", "POST", "/v1/tenants/1/contacts", &json!({ "account": 1, "timeout": "4s" }));
+        stand.post("s1a", "/v1/tenants/1/webhooks", &json!({ "url": url, "types": ["contact.ended"] }));
+        let task = stand.post("s1a", "/v1/tenants/1/contacts", &json!({ "account": 1, "timeout_ms": 4_000 }));
         stand.run("backup @s1a @night").ends(0, &[]);
         move_to(&stand, 2);
         let conversation = write(&stand, "s2a", "mei", "in shard 2");
@@ -99,7 +100,7 @@ async fn a_restored_shard_gives_up_a_tenant_that_has_left_and_can_take_it_back()
         move_to(&stand, 1);
         assert_eq!(texts(&stand, "s1a", &conversation), ["in shard 2"]);
         assert_eq!(rows(), before, "{task}");
-        stand.ok("s1a", "POST", &format!("/v1/tenants/1/conversations/{conversation}/leave"), &json!({}));
+        stand.post("s1a", &format!("/v1/tenants/1/conversations/{conversation}/leave"), &json!({}));
         (server, stand)
     });
     let ended: BTreeMap<_, _> =

@@ -185,16 +185,16 @@ fn an_empty_node_that_starts_alone_never_joins_with_a_data_key_of_its_own() {
     stand.names().iter().for_each(|node| stand.kill(node));
     std::fs::remove_dir_all(stand.path("s1a")).expect("removed");
 
-    let alone = stand.serve("s1a").start();
-    assert!(alone.admin_request("GET", "/readyz", "", "", "").text.contains("has no data yet, and waits for node s1b"));
-    // This leaves audit records under its guess.
-    signal("HUP", &alone.pid());
-    alone.says("reloaded:");
+    let alone = stand.serve("s1a").spawn();
+    alone.says("has no data yet, and waits for node s1b");
+    assert!(alone.terminate().0.success());
+    let alone = stand.serve("s1a").spawn();
+    alone.says("has no data yet, and waits for node s1b");
     stand.launch(["s1b", "s1c"].map(|node| (node.to_owned(), stand.serve(node))).into());
-    alone.says("start it again");
-    assert_eq!(alone.wait().0.code(), Some(1));
-    stand.restart("s1a");
-    stand.until("the API token", || accepts(&stand, "s1a", &token));
+    alone.says("restarting with the cluster's data key");
+    let address = stand.address("s1a");
+    let request = tidegate_harness::http::Request::new(&address, "GET", "/v1/tenants/1/agents").bearer(&token).close();
+    stand.until("the API token", || request.send(&address).is_ok_and(|answer| answer.status == 200));
 }
 
 #[test]

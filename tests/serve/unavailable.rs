@@ -200,7 +200,7 @@ async fn a_corrected_clock_moves_only_the_times_that_were_taken_while_it_was_wro
     let node = site.start();
     for page in [right, wrong] {
         let path = format!("/v1/tenants/1/conversations/{}/leave", page.conversation());
-        let left = node.admin_request("POST", &path, Site::ADMIN, "application/json", "{}");
+        let left = node.write(&path, Site::ADMIN, &json!({}));
         assert_eq!(left.status, 200, "{}", left.text);
     }
     let ended = get(&node.base(), "history/1");

@@ -66,21 +66,27 @@ impl Serve {
         self
     }
 
-    /// Starts it; returns once it serves.
-    #[track_caller]
-    pub fn start(mut self) -> Node {
+    /// Starts it, and returns at once.
+    pub fn spawn(mut self) -> Node {
         tune_node(&mut self.command);
         let mut child =
             self.command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("the binary runs");
         let said = Said::of(child.stderr.take().expect("standard error is piped"));
+        Node { child, said, line: Value::Null }
+    }
+
+    /// Starts it; returns once it serves.
+    #[track_caller]
+    pub fn start(self) -> Node {
+        let mut node = self.spawn();
         let mut line = String::new();
-        let mut out = BufReader::new(child.stdout.take().expect("standard output is piped"));
+        let mut out = BufReader::new(node.child.stdout.take().expect("standard output is piped"));
         out.read_line(&mut line).expect("it prints UTF-8");
-        let line = serde_json::from_str(&line).unwrap_or_else(|error| {
-            let _ = child.kill();
-            panic!("no line of JSON ({error}): {line:?}; standard error:\n{}", said.all())
+        node.line = serde_json::from_str(&line).unwrap_or_else(|error| {
+            let _ = node.child.kill();
+            panic!("no line of JSON ({error}): {line:?}; standard error:\n{}", node.said.all())
         });
-        Node { child, said, line }
+        node
     }
 }
 
@@ -166,6 +172,15 @@ impl Node {
     /// One request of an administrator; without a token when it is empty.
     pub fn admin_request(&self, method: &str, path: &str, token: &str, kind: &str, body: &str) -> Answer {
         Answer::of(&self.address(), method, path, token, kind, body)
+    }
+
+    /// A POST of JSON with a fresh idempotency key.
+    pub fn write(&self, path: &str, token: &str, body: &Value) -> Answer {
+        let address = self.address();
+        let key = format!("{:?}", std::time::UNIX_EPOCH.elapsed().expect("a clock").as_nanos());
+        let request = Request::new(&address, "POST", path).close().timeout(PATIENCE).bearer(token).header("idempotency-key", &key);
+        let response = request.header("content-type", "application/json").body(body.to_string()).send(&address).expect("an answer");
+        Answer { status: response.status, headers: response.head.to_lowercase(), text: response.body }
     }
 
     /// A GET with the drawn token.

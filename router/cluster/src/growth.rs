@@ -36,6 +36,11 @@ struct NewLog<D: Disk> {
 
 impl<D: Disk> NewLog<D> {
     fn push(&mut self, entry: &[u8], position: u64) -> Result<(), GrowthError> {
+        // A record is one batch, whose entries have one time.
+        let time = |entry: &[u8]| codec::stamped(entry).map(|(_, at)| at);
+        if self.entries.last().is_some_and(|last| time(last) != time(entry)) {
+            self.end_record()?;
+        }
         self.entries.push(entry.to_vec());
         self.positions.push(position);
         self.bytes += entry.len();

@@ -28,6 +28,12 @@ impl Shared {
     }
 }
 
+/// Whether this shard's writer has ever said that it runs.
+pub(crate) fn has_beaten(pool: &Pool, shard: ShardId) -> Result<bool, Error> {
+    let sql = "SELECT tenant FROM progress WHERE tenant = 0 AND task = ?1";
+    Ok(pool.read(|db| db.int(sql, params![task_of(shard, ALIVE)]))?.is_some())
+}
+
 /// Whether a running node writes this shard's rows; never with SQLite. It blocks for up to six seconds after a writer was killed.
 ///
 /// # Errors

@@ -14,7 +14,7 @@ pub use crate::responses::{
     Durations, Grouping, OpeningHours, Resolution, ResponseMetrics, Story, Tags, contact_stories, open_stories, response_report,
 };
 pub use crate::retention::{set_retention, take_retention_changes};
-pub use crate::rewind::{note_restore, rewind, rewind_for_import};
+pub use crate::rewind::{note_restore, note_start, rewind, rewind_for_import};
 pub use crate::rows::ALL_OUTCOMES;
 pub use crate::search::{Counted, narrow_search};
 pub use crate::senders::{chat_sender, conversations_with_mail_from};

@@ -5,7 +5,7 @@ use crate::people::FormerAgents;
 use crate::responses::OpeningHours;
 use crate::rows::{HOUR_MS, SEGMENT, Segment, answers_of, automation_of, direction_of, exit_of};
 use crate::search::{Conditions, ids_within, within};
-use crate::sql::{Db, Row};
+use crate::sql::{Db, Row, params};
 use crate::{Error, History};
 use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
@@ -299,7 +299,11 @@ impl History {
             let former = FormerAgents::read(db, tenant)?;
             let mut builder = Builder { query, tenant, now, former, is_for_ai, report: Report::default() };
             let ids = ids_within(db, tenant, Some(*from), Some(*to))?;
-            if ids.end.saturating_sub(ids.start) > CONTACTS_MAX {
+            // Ids jump at a restore, so their range is only an upper bound.
+            let beyond = "SELECT id FROM contact WHERE tenant = ?1 AND id >= ?2 AND id < ?3 ORDER BY id LIMIT 1 OFFSET ?4";
+            if ids.end.saturating_sub(ids.start) > CONTACTS_MAX
+                && db.int(beyond, params![tenant.0, ids.start, ids.end, CONTACTS_MAX])?.is_some()
+            {
                 return Err(too_large(CONTACTS_MAX, "contacts"));
             }
             builder.contacts(db, ids)?;

@@ -65,7 +65,10 @@ const UNDO: [&str; 12] = [
 
 #[derive(Serialize, Deserialize)]
 struct Restored {
+    /// When it was restored, or first started.
     restored_ms: Timestamp,
+    #[serde(default)]
+    awaits_start: bool,
     /// Each cell's last entry, and the time up to which its log is whole.
     cells: BTreeMap<u32, (Seq, Timestamp)>,
 }
@@ -82,12 +85,30 @@ pub fn note_restore(
 ) -> std::io::Result<()> {
     // An idle cell's last entry is old, but the backup lacks nothing from before it began.
     let cells = ends.iter().map(|(cell, (seq, at))| (cell.0, (*seq, began_at.before(CLOCK_SLACK).max(*at)))).collect();
-    std::fs::write(dir.join(FILE), serde_json::to_vec(&Restored { restored_ms: now, cells })?)
+    std::fs::write(dir.join(FILE), serde_json::to_vec(&Restored { restored_ms: now, awaits_start: true, cells })?)
+}
+
+/// Notes the first start of a restored directory. Whatever its shard wrote before is the original's.
+///
+/// # Errors
+/// The disk's.
+pub fn note_start(dir: &Path, now: Timestamp) -> std::io::Result<()> {
+    let Some(restored) = read(dir)?.filter(|restored| restored.awaits_start) else { return Ok(()) };
+    std::fs::write(dir.join(FILE), serde_json::to_vec(&Restored { restored_ms: now, awaits_start: false, ..restored })?)
+}
+
+fn read(dir: &Path) -> std::io::Result<Option<Restored>> {
+    match std::fs::read(dir.join(FILE)) {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
+        read => Ok(Some(serde_json::from_slice(&read?)?)),
+    }
 }
 
 /// Rewinds the cells that are ahead of the restored log, and returns their tenants; none if no restore is noted in `dir`. Blocking.
 ///
-/// A cell that has written since the restore is left alone: its rows fit its log, or another node still runs it.
+/// The caller has made sure that no [live writer](crate::heartbeat::has_live_writer) is left. A cell that has written since the
+/// directory's first start is left alone, because its rows fit its log. So is one that an earlier release, which has no heartbeat, has
+/// written since the restore.
 ///
 /// # Errors
 /// The database cannot be written. A second run goes on.
@@ -95,15 +116,14 @@ pub fn rewind(dir: &Path, settings: &Settings, shard: ShardId) -> Result<Option<
     let Some(database @ Database::Postgres { .. }) = settings.database.clone() else {
         return Err(Error::Misconfigured("set history.url".into()));
     };
-    let restored: Restored = match std::fs::read(dir.join(FILE)) {
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
-        read => serde_json::from_slice(&read?).map_err(std::io::Error::from)?,
-    };
+    let Some(restored) = read(dir)? else { return Ok(None) };
     let (pool, mut rewound) = (Pool::new(database, settings.schema.clone()), Vec::new());
+    let is_all_former = restored.awaits_start && crate::heartbeat::has_beaten(&pool, shard)?;
+    let former_until = if is_all_former { Timestamp(i64::MAX.cast_unsigned()) } else { restored.restored_ms };
     for (cell, (seq, at)) in restored.cells {
         let cell = shard.global_cell(CellId(cell)).0;
         let ahead = "SELECT seq FROM log_cursor WHERE cell = ?1 AND seq > ?2 AND at_ms < ?3";
-        let Some(from) = pool.read(|db| db.int(ahead, params![cell, seq.0, restored.restored_ms]))? else { continue };
+        let Some(from) = pool.read(|db| db.int(ahead, params![cell, seq.0, former_until]))? else { continue };
         // Rows are dated by the real time.
         let written = "SELECT p.tenant, ?2 + COALESCE(k.behind_ms - k.ahead_ms, 0) FROM progress p LEFT JOIN clock k USING (tenant)
                        WHERE p.task = 'writer' AND p.id = ?1 ORDER BY 1";

@@ -65,7 +65,7 @@ pub enum Error {
     #[error("the tenant is in another shard, or is moving; try again")]
     TenantElsewhere,
     /// This shard lacks a tenant that has moved before. Its log may remember the tenant as gone, so it cannot begin anew there.
-    #[error("this tenant has moved between shards and its data is lost; restore a newer backup, or delete it and use another id")]
+    #[error("this tenant has moved between shards and its data is lost; restore it from a backup, or delete it and use another id")]
     LostTenant,
     /// The directory of tenants was not changed.
     #[error(transparent)]

@@ -61,7 +61,7 @@ pub(super) fn copy_with(
                 ensure!(has_all, "the node's disk is behind its cluster; try again");
             }
             Currency::Unknown if checked.node.is_some() => {
-                copier.manifest.began_ms = checked.newest_at.map_or_else(|| newest_snapshot_ms(dir), |at| at.0).min(began_ms);
+                copier.manifest.began_ms = checked.newest_at.map_or_else(|| last_written_ms(dir), |at| at.0).min(began_ms);
             }
             Currency::Unknown => {}
         }
@@ -70,12 +70,14 @@ pub(super) fn copy_with(
     Ok(copier.manifest)
 }
 
-/// When a cluster node last wrote a snapshot; zero if it has none.
-fn newest_snapshot_ms(dir: &Path) -> u64 {
+/// When a cluster node last wrote a snapshot, or else its log. A snapshot comes first, because an election writes to the log too.
+fn last_written_ms(dir: &Path) -> u64 {
     let entries = of_each_cell(dir, log_of(dir).0).into_iter().flat_map(|log| fs::read_dir(dir.join(log))).flatten().flatten();
-    let snapshots = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with("snap-"));
-    let times = snapshots.filter_map(|entry| entry.metadata().ok()?.modified().ok()?.duration_since(UNIX_EPOCH).ok());
-    times.max().map_or(0, |time| time.as_millis() as u64)
+    let times = entries.filter_map(|entry| {
+        let is_snapshot = entry.file_name().to_string_lossy().starts_with("snap-");
+        Some((is_snapshot, entry.metadata().ok()?.modified().ok()?.duration_since(UNIX_EPOCH).ok()?))
+    });
+    times.max().map_or(0, |(_, time)| time.as_millis() as u64)
 }
 
 /// Copies the log in `dir` alone, while its writer may go on; false when it let go of a part meanwhile: then begin anew elsewhere.

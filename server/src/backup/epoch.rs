@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use tidegate_feature::internal::kinds;
-use tidegate_history::internal::{has_live_writer, note_restore};
+use tidegate_history::internal::{has_live_writer, note_restore, note_start};
 use tidegate_model::internal::ShardId;
 use tidegate_model::{CellId, Seq, TenantId, Timestamp};
 use tidegate_router::documents::{Document, DocumentError, Documents};
@@ -135,12 +135,12 @@ pub(crate) fn begin_epoch(dir: &Path, documents: &Documents, shard: ShardId) -> 
 
 /// Removes the marker, once the epoch has begun and the node may run.
 pub(crate) fn take_over(dir: &Path) -> anyhow::Result<()> {
-    let path = dir.join(RESTORED);
-    if path.exists() {
-        std::fs::remove_file(&path).with_context(|| format!("{} cannot be removed", path.display()))
-    } else {
-        Ok(())
+    if !is_restored(dir) {
+        return Ok(());
     }
+    note_start(&dir.join(tidegate_history::DIRECTORY), Timestamp(wall_ms())).context("the history's directory")?;
+    let path = dir.join(RESTORED);
+    std::fs::remove_file(&path).with_context(|| format!("{} cannot be removed", path.display()))
 }
 
 /// What reads the epoch of desk tokens. It is zero before any restore.

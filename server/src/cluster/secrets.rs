@@ -336,7 +336,7 @@ impl Secrets {
         store(dir, key.wrap(&own.secrets())).await.map_err(|error| format!("{error:#}"))?;
         if key.bytes != guess {
             self.must_restart.send_replace(true);
-            return Err(RESTART.to_owned());
+            return Err(MustRestart.to_string());
         }
         self.update(|state| (state.key, state.guess) = (Some(key), None));
         Ok(())
@@ -347,7 +347,7 @@ impl Secrets {
         let mut state = self.state.write();
         if state.why_unready != why_unready {
             match &why_unready {
-                Some(why) if state.key.is_none() && self.dir.is_some() => tracing::info!("{why}"),
+                Some(why) if state.key.is_none() && self.dir.is_some() => tracing::warn!("{why}"),
                 Some(why) => tracing::error!("{why}"),
                 None => tracing::info!("this node's secrets fit those of its cluster"),
             }
@@ -405,13 +405,15 @@ impl Secrets {
     }
 
     /// The error that such a node ends with.
-    pub(crate) fn check_restart(&self) -> anyhow::Result<()> {
-        anyhow::ensure!(!*self.must_restart.borrow(), RESTART);
-        Ok(())
+    pub(crate) fn check_restart(&self) -> Result<(), MustRestart> {
+        if *self.must_restart.borrow() { Err(MustRestart) } else { Ok(()) }
     }
 }
 
-const RESTART: &str = "this node got its cluster's data key only after it had started; start it again";
+/// The node's stores are open with another key than its cluster's.
+#[derive(Debug, thiserror::Error)]
+#[error("this node got its cluster's data key only after it had started; start it again")]
+pub(crate) struct MustRestart;
 
 async fn store(dir: &Path, wrapped: Wrapped) -> anyhow::Result<()> {
     let dir = dir.to_owned();

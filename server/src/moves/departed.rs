@@ -38,7 +38,7 @@ async fn give_up(moves: &Moves, tenant: TenantId, entry: &Entry) -> Option<()> {
     }
     let home = moves.home(tenant).cluster()?.cell();
     moves.shards.change(tenant, Change::AddLeftover { shard: moves.own, home }).await.ok()?;
-    tracing::info!(
+    tracing::warn!(
         tenant = tenant.0,
         shard = entry.shard.0,
         "a restored tenant has since moved to another shard; its copy here is removed"

@@ -8,7 +8,7 @@ use crate::config::{self, Checked, Environment};
 use crate::data_dir::{self, inventory, secret};
 use crate::{backup, cluster};
 use anyhow::Context;
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, OptionFuture};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -175,7 +175,12 @@ impl Builder {
             knowledge: checked.knowledge.clone(),
             forms: checked.forms.clone(),
         };
-        let mut server = Server::assemble_boxed(parts, link, dir, tables).await?;
+        let secrets = link.as_ref().map(|link| Arc::clone(&link.carrier.secrets));
+        // An isolated node would wait for its majority for ever.
+        let mut server = tokio::select! {
+            server = Server::assemble_boxed(parts, link, dir, tables) => server?,
+            Some(()) = OptionFuture::from(secrets.as_ref().map(|secrets| secrets.restart_needed())) => return Err(anyhow::Error::from(cluster::MustRestart).into()),
+        };
         server.provisioner.follow(&checked);
         super::clock::warn_if_behind(&server.cells);
         server.resources.create_first_inbox(dir).await?;

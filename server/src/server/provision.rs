@@ -162,7 +162,7 @@ impl Provisioner {
             if since.take_if(|since| since.elapsed() > WARN_AFTER).is_some() {
                 tracing::warn!(
                     "tenant {} belongs to this shard, which has no data of it: the data is lost or older than the tenant, or its \
-                     creation was interrupted. Restore a newer backup, or delete the tenant. One that has never moved between \
+                     creation was interrupted. Bring it back with `tidegate restore --tenant`, or delete it. One that has never moved between \
                      shards can be created again",
                     tenant.0
                 );

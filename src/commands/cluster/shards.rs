@@ -84,7 +84,8 @@ fn node_line(node: &Value, lang: Lang) -> String {
 pub(super) fn check(status: &Value) -> Result<(), Failure> {
     if let Some(shard) = list(&status["shards"]).iter().find(|shard| !list(&shard["missing_tenants"]).is_empty()) {
         return Err(Failure::check(format!(
-            "shard {} lacks the tenants {}, which the directory lists there: repeat a creation that failed, or restore the shard",
+            "shard {} lacks the tenants {}, which the directory lists there: repeat a creation that failed, restore the shard, \
+             or bring a tenant back with `tidegate restore --tenant`",
             shard["id"], shard["missing_tenants"]
         )));
     }

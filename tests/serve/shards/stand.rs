@@ -246,6 +246,14 @@ impl Stand {
         if answer.text.is_empty() { Value::Null } else { answer.json() }
     }
 
+    /// A POST with a fresh idempotency key, which must succeed.
+    #[track_caller]
+    pub(crate) fn post(&self, name: &str, path: &str, body: &Value) -> Value {
+        let answer = self.node(name).write(path, ADMIN, body);
+        assert!((200..300).contains(&answer.status), "POST {path} at {name}: {} {}", answer.status, answer.text);
+        if answer.text.is_empty() { Value::Null } else { answer.json() }
+    }
+
     /// A GET that must succeed.
     #[track_caller]
     pub(crate) fn get(&self, name: &str, path: &str) -> Value {
