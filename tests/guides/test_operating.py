@@ -254,8 +254,9 @@ def test_troubleshooting(reader):
 def test_backup(reader):
     machine(reader, PACKAGE + "systemctl start tidegate")
     kept, erased = chat(reader), chat(reader, "user-2")
-    as_node(reader, reader.take("backup /var"))
+    as_node(reader, reader.take("backup --at"))
     later = chat(reader, "user-3")
+    assert "2 readable" in as_node(reader, reader.take("--rehearse"))
     with stopped(reader, emptied=True):
         as_node(reader, reader.take("restore"))
     assert kept() and erased() and not later()

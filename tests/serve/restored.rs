@@ -34,7 +34,8 @@ async fn no_contact_id_and_no_webhook_id_is_used_again_after_two_restores_of_one
     let conversation = block_in_place(|| {
         stand.start_alone("s1a");
         let conversation = write(&stand, "s1a", "mei", "before");
-        stand.post("s1a",
+        stand.post(
+            "s1a",
             "/v1/tenants/1/webhooks",
             &json!({ "url": url, "types": ["message.from_customer"], "include_bodies": true }),
         );

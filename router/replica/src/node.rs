@@ -91,7 +91,9 @@ pub enum OpenError {
     #[error(transparent)]
     Writer(#[from] WriterError),
     /// It belongs to another node.
-    #[error("the log belongs to node {found}, and this is node {expected}: give each node its own directory; if its first key was retired, keep its `id`")]
+    #[error(
+        "the log belongs to node {found}, and this is node {expected}: give each node its own directory; if its first key was retired, keep its `id`"
+    )]
     OtherNode {
         /// Whose it is.
         found: NodeId,
