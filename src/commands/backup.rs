@@ -15,12 +15,11 @@ use serde_json::json;
 use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use tidegate_server::backup::{
-    Holds, Manifest, Part, Place, check_keys, check_replaceable, copy, free, is_empty, keep_departed_keys, needed,
-};
+use tidegate_server::backup::{Holds, Manifest, Part, Place, check_keys, check_replaceable, copy, free, is_empty, needed};
 use tidegate_server::internal::{
     BackupBucket, Installation, LaterRemovals, ShardPart, give_to_node, removals_in, restore_with_removals,
 };
+use tidegate_server::internal::{keep_departed_keys, keep_keys_from_before_growth, keys_from_before_growth};
 use tidegate_server::system::wall_ms;
 use tidegate_sim::calibrate::DayNumber;
 
@@ -127,12 +126,14 @@ pub fn back_up(args: &Backup, lang: Lang) -> Result<(), Failure> {
         let (bar, uploading) = (bar(bytes, lang.say("copying", "复制")), || bar(0, lang.say("uploading", "上传")));
         let copied = place.fill(|unfinished| {
             let mut manifest = copy(data, unfinished, holds, wall_ms(), &bar)?;
+            let mut has_grown = false;
             if is_member && let Some(former) = &former {
                 check_keys(unfinished, None, data)?;
+                has_grown = keep_keys_from_before_growth(unfinished, (former, former), &[unfinished.to_owned()], data)?;
                 departed = keep_departed_keys(unfinished, &mut manifest, std::slice::from_ref(former), data)?;
             }
             if holds != Holds::AllButKeys {
-                check_keys(unfinished, former.as_deref(), data)?;
+                check_keys(unfinished, former.as_deref().filter(|_| !has_grown), data)?;
             }
             Ok(manifest)
         });
@@ -217,7 +218,10 @@ fn unpack(args: &Restore, dir: &Path, lang: Lang) -> Result<Unpacked, Failure> {
         return Err(Failure::Input(anyhow!("{} {problem}", backup.display())));
     }
     let mut parts = vec![whole];
+    let is_standalone = parts[0].manifest.node.is_none();
+    let before_growth = args.keys.as_deref().filter(|_| is_standalone).and_then(keys_from_before_growth);
     let keys = match &args.keys {
+        Some(_) if before_growth.is_some() => before_growth,
         Some(keys) => {
             let part = installation::choose(keys, shard.as_ref().map(|part| part.shard).or(args.shard), None, lang)?;
             Some(part.map_or_else(|| keys.clone(), |part| keys.join(part.name())))

@@ -60,7 +60,8 @@ def check_ledgers(world: World) -> None:
         world.record(checks.endings(ledger))
         for visit, refusal in traffic.refusals:
             # A visit that began before a loss may find its conversation gone.
-            if not any(visit.from_ms <= loss.to_ms <= visit.to_ms for loss in ledger.losses):
+            has_met_loss = any(visit.from_ms <= loss.to_ms <= visit.to_ms for loss in ledger.losses)
+            if not has_met_loss and not checks.is_open_again(ledger, refusal.answer):
                 world.record([Fault("customer refused", f"at {visit.to_ms}: {refusal}")])
 
 

@@ -112,3 +112,11 @@ def search(ledger: Ledger, message: Message, answer: Answer) -> Iterator[Fault]:
 
 def may_be_undone(ledger: Ledger, event: Event) -> bool:
     return ledger.may_have_lost(Period(event.at_ms, event.at_ms + COMMIT_MS))
+
+
+def is_open_again(ledger: Ledger, answer: Answer) -> bool:
+    """Whether a customer is refused because a loss has undone the end of their earlier contact."""
+    if answer.body.get("type") != "/problems/already-open":
+        return False
+    left = ledger.departures.get(answer.body["contact"])
+    return left is not None and ledger.may_have_lost(left)

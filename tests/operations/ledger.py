@@ -58,6 +58,8 @@ class Ledger:
     contacts: list[Contact] = field(default_factory=list)
     messages: list[Message] = field(default_factory=list)
     events: list[Event] = field(default_factory=list)
+    # When each contact's customer left.
+    departures: dict[str, Period] = field(default_factory=dict)
     erased_customers: set[str] = field(default_factory=set)
     # Each lasts from a restored backup's stated time, or from when a rebuild's survivor was last current, to the disaster.
     losses: list[Period] = field(default_factory=list)

@@ -72,4 +72,6 @@ class Tenant:
     def chat(self, client: Client, customer: str) -> None:
         contact = self.begin(client, {"customer": customer})
         self.say(client, customer, contact.conversation)
+        sent_ms = now_ms()
         self.leave(client, contact.conversation)
+        self.ledger.departures[contact.id] = Period(sent_ms, now_ms())

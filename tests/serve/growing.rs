@@ -111,3 +111,38 @@ fn a_new_cluster_with_shards_is_not_ready_before_it_has_its_tenants() {
     }
     assert!([200, 201].contains(&begin(1).status));
 }
+
+#[test]
+fn the_copy_of_the_keys_outlives_the_growth_and_later_erasures_reach_the_single_nodes_backups() {
+    let mut stand = Stand::written(Plan::of(&[2], 0));
+    stand.start_alone("s1a");
+    let [kept, erased_before, erased_after] = ["mei", "bo", "yan"].map(|customer| write(&stand, "s1a", customer, customer));
+    let at = |stand: &Stand, node: &str| format!("--at {} --token-file @admin.token", stand.node(node).base());
+    stand.run("backup @s1a @directory --keys @directory-keys").ends(0, &[]);
+    stand.run(&format!("backup @whole --keys @whole-keys {}", at(&stand, "s1a"))).ends(0, &[]);
+    erase(&stand, "s1a", &erased_before);
+    write(&stand, "s1a", "li", "in the freed slot");
+    stand.kill("s1a");
+
+    stand.write();
+    stand.start_missing();
+    for round in 0..2 {
+        stand.run("backup @s1a --keys @directory-keys").ends(0, &[]);
+        stand.run(&format!("backup --keys @whole-keys {}", at(&stand, "s1b"))).ends(0, &[]);
+        if round == 0 {
+            erase(&stand, "s1a", &erased_after);
+        }
+    }
+    for backup in ["directory", "whole"] {
+        let rehearsed = stand.run(&format!("restore @{backup} @trial --keys @{backup}-keys --rehearse")).ends(0, &[]).out;
+        assert!(rehearsed.contains("1 readable, 2 erased, 0 unreadable"), "{rehearsed}");
+    }
+    for node in stand.names() {
+        stand.kill(&node);
+        std::fs::remove_dir_all(stand.path(&node)).expect("removed");
+    }
+    stand.run("restore @whole @s1a --keys @whole-keys").ends(0, &[]);
+    stand.start_missing();
+    stand.until("the kept message", || texts(&stand, "s1b", &kept) == ["mei"]);
+    assert_eq!(texts(&stand, "s1b", &erased_after), ["erased"]);
+}

@@ -1,6 +1,7 @@
 //! A backup of the whole installation, and the restore of one tenant from it.
 
 use super::growing::{texts, write};
+use super::restored::until_stored;
 use super::shards::stand::{Plan, Stand};
 use crate::support::postgres::Postgres;
 use crate::support::run::Ran;
@@ -90,6 +91,8 @@ fn a_copy_of_the_keys_after_a_move_still_opens_the_backups_from_before_it() {
     };
     back_up(&stand, "night");
     move_to_shard_2(&stand);
+    write(&stand, "s2a", "bo", "after the backup");
+    until_stored(&stand, &server, 2);
     assert!(back_up(&stand, "noon")[0].contains("tenant 1 has left this shard"));
 
     nodes.iter().for_each(|node| lose(&mut stand, node));
@@ -99,6 +102,7 @@ fn a_copy_of_the_keys_after_a_move_still_opens_the_backups_from_before_it() {
     }
     stand.start_missing();
     assert_eq!(texts(&stand, "s1a", &conversation), ["the lamp flickers"]);
+    assert_eq!(server.query("SELECT count(*) FROM contact"), "1", "the restores have undone the move");
 }
 
 #[test]

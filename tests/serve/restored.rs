@@ -18,7 +18,8 @@ fn restore(stand: &mut Stand, node: &str) {
     stand.run(&format!("restore @night @{node}")).ends(0, &[]);
 }
 
-fn until_stored(stand: &Stand, server: &Postgres, contacts: usize) {
+pub(super) fn until_stored(stand: &Stand, server: &Postgres, contacts: usize) {
+    stand.until("the tables", || server.query("SELECT to_regclass('contact') IS NOT NULL") == "t");
     stand.until("the history", || server.query("SELECT count(*) FROM contact").trim() == contacts.to_string());
 }
 

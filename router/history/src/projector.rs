@@ -250,6 +250,13 @@ impl Projector {
             if matches!(change.what, What::Left) && store::is_written_elsewhere(db, change.tenant, self.number)? {
                 continue;
             }
+            // A cell also logs its starts for the tenants that have left it, and must not take their rows back.
+            if matches!(change.what, What::Jump(_))
+                && store::progress(db, change.tenant, store::WRITER)?.1 != u64::from(self.number.0)
+                && !self.tenants.contains_key(&change.tenant)
+            {
+                continue;
+            }
             let open = match self.tenants.entry(change.tenant) {
                 Entry::Occupied(open) => open.into_mut(),
                 Entry::Vacant(place) => {

@@ -7,7 +7,7 @@ use crate::fold::STATES;
 use crate::index::enqueue;
 use crate::rows::{CONTACT, Contact, HOUR_MS, reason_of};
 use crate::shards::{CAME, LEFT, task_of};
-use crate::sql::{Db, Pool, params};
+use crate::sql::{Db, Pool, Row, params};
 use crate::{Database, Error, Settings, store};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -20,6 +20,10 @@ use tidegate_outcomes::WEEK;
 
 /// In the history's directory.
 const FILE: &str = "restored.json";
+/// Tasks in `progress` for a tenant whose move was undone by the restore of its target, and by that of its source. The second has the
+/// time up to which the source's log is whole. With both, the tenant runs in the source again.
+const LOST_BY_TARGET: &str = "lost by target";
+const BACK_IN_SOURCE: &str = "back in source";
 /// Contacts in one transaction.
 const BATCH: u64 = 1_024;
 /// Log time may be so far behind the clock that dates a backup.
@@ -120,6 +124,7 @@ pub fn rewind(dir: &Path, settings: &Settings, shard: ShardId) -> Result<Option<
     let (pool, mut rewound) = (Pool::new(database, settings.schema.clone()), Vec::new());
     let is_all_former = restored.awaits_start && crate::heartbeat::has_beaten(&pool, shard)?;
     let former_until = if is_all_former { Timestamp(i64::MAX.cast_unsigned()) } else { restored.restored_ms };
+    let whole_until = restored.cells.values().map(|(_, at)| *at).max().unwrap_or_default();
     for (cell, (seq, at)) in restored.cells {
         let cell = shard.global_cell(CellId(cell)).0;
         let ahead = "SELECT seq FROM log_cursor WHERE cell = ?1 AND seq > ?2 AND at_ms < ?3";
@@ -135,12 +140,34 @@ pub fn rewind(dir: &Path, settings: &Settings, shard: ShardId) -> Result<Option<
             if !is_later(CAME)? || is_later(LEFT)? {
                 rewind_tenant(&pool, tenant, until)?;
                 rewound.push(tenant);
+            } else {
+                pool.write(CellId(1), |db| store::set_progress(db, tenant, LOST_BY_TARGET, (Timestamp(0), 0)))?;
             }
         }
+        let departed = "SELECT tenant FROM progress p WHERE task = ?1 AND at_ms > ?3
+                        AND NOT EXISTS (SELECT 1 FROM progress c WHERE c.tenant = p.tenant AND c.task = ?2 AND c.at_ms > ?3)";
+        pool.write(CellId(1), |db| {
+            let tenants = db.all(departed, params![task_of(shard, LEFT), task_of(shard, CAME), whole_until], |row| row.int(0))?;
+            tenants
+                .into_iter()
+                .try_for_each(|tenant| store::set_progress(db, TenantId(tenant as u32), BACK_IN_SOURCE, (whole_until, 0)))
+        })?;
         let back = "UPDATE log_cursor SET seq = ?3, at_ms = ?4 WHERE cell = ?1 AND seq = ?2 RETURNING seq";
         pool.write(CellId(1), |db| db.int(back, params![cell, from, seq.0, at]))?.ok_or(Error::Overtaken)?;
     }
+    let undone = "SELECT tenant, at_ms FROM progress p WHERE task = ?1
+                  AND EXISTS (SELECT 1 FROM progress l WHERE l.tenant = p.tenant AND l.task = ?2)";
+    let row = |row: &dyn Row| (TenantId(row.int(0) as u32), Timestamp(row.int(1)));
+    for (tenant, at) in pool.read(|db| db.all(undone, params![BACK_IN_SOURCE, LOST_BY_TARGET], row))? {
+        release(&pool, tenant, at)?;
+        rewound.push(tenant);
+    }
     Ok(Some(rewound))
+}
+
+/// A cell runs the tenant, so no restore of another shard may cut its rows.
+pub(crate) fn forget_undone_move(db: &mut Db, tenant: TenantId) -> Result<(), Error> {
+    db.run("DELETE FROM progress WHERE tenant = ?1 AND task IN (?2, ?3)", params![tenant.0, LOST_BY_TARGET, BACK_IN_SOURCE])
 }
 
 /// Cuts the rows of a tenant that runs nowhere back to a log time, and leaves them to the cell that imports it. Blocking.
@@ -148,11 +175,17 @@ pub fn rewind(dir: &Path, settings: &Settings, shard: ShardId) -> Result<Option<
 /// # Errors
 /// The database cannot be written. A second run goes on.
 pub fn rewind_for_import(history: &crate::History, tenant: TenantId, at: Timestamp) -> Result<(), Error> {
-    let pool = &history.shared.pool;
+    release(&history.shared.pool, tenant, at)
+}
+
+fn release(pool: &Pool, tenant: TenantId, at: Timestamp) -> Result<(), Error> {
     let real_time = "SELECT ?2 + behind_ms - ahead_ms FROM clock WHERE tenant = ?1";
     let until = pool.read(|db| db.int(real_time, params![tenant.0, at]))?.map_or(at, Timestamp);
     rewind_tenant(pool, tenant, until)?;
-    pool.write(CellId(1), |db| db.run("DELETE FROM progress WHERE tenant = ?1 AND task = 'writer'", params![tenant.0]))
+    pool.write(CellId(1), |db| {
+        store::set_progress(db, tenant, store::WRITER, (Timestamp(0), 0))?;
+        forget_undone_move(db, tenant)
+    })
 }
 
 fn rewind_tenant(pool: &Pool, tenant: TenantId, until: Timestamp) -> Result<(), Error> {

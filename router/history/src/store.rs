@@ -17,7 +17,7 @@ use tidegate_model::{CellId, ContactId, ConversationId, Millis, SeatId, TenantId
 use tidegate_outcomes::WEEK;
 
 /// The task in `progress` whose id is the cell that writes a tenant's rows; 0 between two cells.
-const WRITER: &str = "writer";
+pub(crate) const WRITER: &str = "writer";
 /// The task in `progress` that holds the clock's [`Jump`].
 const JUMP: &str = "jump";
 
@@ -37,6 +37,7 @@ pub(crate) fn is_written_elsewhere(db: &mut Db, tenant: TenantId, cell: CellId) 
 
 pub(crate) fn load(db: &mut Db, tenant: TenantId, cell: CellId) -> Result<Open, Error> {
     set_progress(db, tenant, WRITER, (Timestamp(0), cell.0.into()))?;
+    crate::rewind::forget_undone_move(db, tenant)?;
     let sql = format!("SELECT {SEGMENT} FROM segment WHERE tenant = ?1 AND released_ms IS NULL");
     let segments = db.all(&sql, params![tenant.0], Segment::read)?;
     let sql = format!("SELECT {} FROM contact WHERE tenant = ?1 AND ended_ms IS NULL", *CONTACT);

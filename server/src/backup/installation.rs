@@ -2,10 +2,10 @@
 //!
 //! The index is the one file of a backup of its own, so it is checked and uploaded like any other.
 
-use super::keys::{blank_keys, check_nothing_lost, keep_departed_keys};
+use super::keys::{blank_keys, check_nothing_lost, keep_departed_keys, keep_keys_from_before_growth};
 use super::manifest::{Holds, Manifest, Stored};
 use super::taken::{create, directory, pour};
-use super::{DATA, Part, log_of};
+use super::{DATA, log_of};
 use anyhow::{Context, ensure};
 use indicatif::ProgressBar;
 use serde::{Deserialize, Serialize};
@@ -96,16 +96,14 @@ impl Installation {
         let mut sources = self.parts(backup);
         let mut replaced = Vec::new();
         if let Some((dir, index)) = former {
-            for old in &index.shards {
+            let is_cluster = self.shards.iter().any(|part| part.node.is_some());
+            let first = (dir, &*dir.join("shard-1"));
+            let has_grown = is_cluster && keep_keys_from_before_growth(backup, first, &sources, backup)?;
+            for old in index.shards.iter().filter(|_| !has_grown) {
                 let from = dir.join(old.name());
                 let to = backup.join(old.name());
                 if !self.shards.iter().any(|new| new.shard == old.shard) {
-                    let part = Part::open(&from)?;
-                    for stored in &part.manifest.files {
-                        let mut file = fs::File::open(from.join(DATA).join(&stored.path))?;
-                        receive_file(&mut file, stored, &to, &ProgressBar::hidden())?;
-                    }
-                    part.manifest.write(&to)?;
+                    copy_part(&from, &to)?;
                     blank_keys(&to.join(DATA), |_| true)?;
                     self.shards.push(old.clone());
                 }
@@ -133,6 +131,16 @@ pub fn receive_part(content: &mut impl Read, manifest_bytes: u64, to: &Path, bar
     manifest.check()?;
     directory(to)?;
     manifest.files.iter().try_for_each(|stored| receive_file(content, stored, to, bar))?;
+    manifest.write(to).map(|()| manifest)
+}
+
+/// Copies a backup, and checks its files.
+pub(super) fn copy_part(from: &Path, to: &Path) -> anyhow::Result<Manifest> {
+    let manifest = Manifest::read(from)?;
+    for stored in &manifest.files {
+        let mut file = fs::File::open(from.join(DATA).join(&stored.path))?;
+        receive_file(&mut file, stored, to, &ProgressBar::hidden())?;
+    }
     manifest.write(to).map(|()| manifest)
 }
 

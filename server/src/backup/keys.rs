@@ -16,6 +16,9 @@ use tidegate_model::{CellId, TenantId};
 use tidegate_router::internal::backups::KeyFiles;
 use tidegate_router::keys::{KeysError, Listing};
 
+/// In a copy of a cluster's keys: an ordinary copy of the keys of the standalone node that it grew from.
+const BEFORE_GROWTH: &str = "before-growth";
+
 /// The keys of one cell in `copy`, a copy of the data directory `data`; none if it has none.
 fn key_files(copy: &Path, data: &Path, cell: CellId) -> io::Result<Option<KeyFiles<RealDisk>>> {
     let [keys, original] = [copy, data].map(|dir| data_dir::of(dir, cell).join(KEYS));
@@ -84,12 +87,7 @@ pub fn keep_departed_keys(
     others: &[PathBuf],
     data: &Path,
 ) -> anyhow::Result<BTreeSet<TenantId>> {
-    let mut sources = Vec::new();
-    for other in others.iter().map(|other| other.join(DATA)) {
-        for cell in data_dir::all(&other) {
-            sources.extend(key_files(&other, data, cell).with_context(|| format!("{} cannot be read", other.display()))?);
-        }
-    }
+    let sources = key_files_of(others, data)?;
     let copy = backup.join(DATA);
     let mut tenants = BTreeSet::new();
     for cell in data_dir::all(&copy) {
@@ -97,12 +95,60 @@ pub fn keep_departed_keys(
             tenants.extend(files.fill_blanks(&sources)?);
         }
     }
+    renew_digests(backup, manifest).map(|()| tenants)
+}
+
+/// Gives a cluster's new copy of the keys those of the standalone node that it grew from, which that node's backups need. `former` is the
+/// copy that is replaced, with shard 1's keys in `former_first`. Whatever the new `parts` record as erased is erased there too.
+///
+/// Returns whether `former_first` is that standalone node's copy, which then needs no other comparison.
+pub fn keep_keys_from_before_growth(
+    backup: &Path,
+    (former, former_first): (&Path, &Path),
+    parts: &[PathBuf],
+    data: &Path,
+) -> anyhow::Result<bool> {
+    let own = key_files(&former_first.join(DATA), data, data_dir::FIRST)?;
+    let is_standalone = own.map(|files| files.is_standalone()).transpose()?.unwrap_or(false);
+    let from = if is_standalone { former_first.to_owned() } else { former.join(BEFORE_GROWTH) };
+    if !from.is_dir() {
+        return Ok(false);
+    }
+    let to = backup.join(BEFORE_GROWTH);
+    let mut manifest = super::installation::copy_part(&from, &to)?;
+    let sources = key_files_of(parts, data)?;
+    let unknown = writable(&to.join(DATA), data, data_dir::FIRST)?.map_or(Ok(0), |files| files.follow_erasures(&sources))?;
+    // Later, the graves of a deleted tenant may be gone.
+    ensure!(
+        unknown == 0 || !is_standalone,
+        "{} was not replaced: it holds {unknown} keys of a standalone node that this cluster lacks; give --keys a new directory",
+        former.display()
+    );
+    renew_digests(&to, &mut manifest).map(|()| is_standalone)
+}
+
+/// The part of a copy of the keys that a standalone node's backup needs, if the node has since grown into a cluster.
+pub fn keys_from_before_growth(keys: &Path) -> Option<PathBuf> {
+    Some(keys.join(BEFORE_GROWTH)).filter(|part| part.is_dir())
+}
+
+fn key_files_of(copies: &[PathBuf], data: &Path) -> anyhow::Result<Vec<KeyFiles<RealDisk>>> {
+    let mut all = Vec::new();
+    for copy in copies.iter().map(|copy| copy.join(DATA)) {
+        for cell in data_dir::all(&copy) {
+            all.extend(key_files(&copy, data, cell).with_context(|| format!("{} cannot be read", copy.display()))?);
+        }
+    }
+    Ok(all)
+}
+
+fn renew_digests(backup: &Path, manifest: &mut Manifest) -> anyhow::Result<()> {
     for stored in manifest.files.iter_mut().filter(|stored| top(&stored.path) == KEYS) {
-        let digest =
-            File::open(copy.join(&stored.path)).and_then(|mut file| pour(&mut file, &mut io::sink(), &ProgressBar::hidden()));
+        let path = backup.join(DATA).join(&stored.path);
+        let digest = File::open(path).and_then(|mut file| pour(&mut file, &mut io::sink(), &ProgressBar::hidden()));
         (stored.bytes, stored.blake3) = digest.with_context(|| format!("{} cannot be read", stored.path))?;
     }
-    manifest.write(backup).map(|()| tenants)
+    manifest.write(backup)
 }
 
 /// Takes the keys of some tenants out of a stopped node's directory, or a copy of one.

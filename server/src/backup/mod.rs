@@ -11,7 +11,7 @@ mod check;
 mod copy;
 pub(crate) mod epoch;
 pub(crate) mod installation;
-mod keys;
+pub(crate) mod keys;
 mod manifest;
 mod online;
 mod paged;
@@ -24,7 +24,7 @@ mod taken;
 pub(crate) mod tenant;
 
 pub use copy::{copy, copy_log, needed, standing};
-pub use keys::{check_keys, check_replaceable, keep_departed_keys};
+pub use keys::{check_keys, check_replaceable};
 pub use manifest::{Holds, Manifest};
 pub(crate) use online::{Online, PartRequest};
 pub use place::{Place, free, is_empty};

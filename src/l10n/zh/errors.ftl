@@ -1672,3 +1672,5 @@ status-rewind = 恢复或重建之后，请停止本节点并运行 `tidegate hi
     .en = after a restore or a rebuild, stop this node and run `tidegate history rewind`
 status-restore-tenant = 请重试失败的创建、恢复该分片，或用 `tidegate restore --tenant` 找回租户
     .en = repeat a creation that failed, restore the shard, or bring a tenant back with `tidegate restore --tenant`
+backup-standalone-keys = 其中有单机节点的 { $a } 个密钥是本集群所没有的
+    .en = it holds { $a } keys of a standalone node that this cluster lacks

@@ -3,8 +3,9 @@
 //! A shard keeps only [blanks](super::shared::blank_key) of a tenant that has left, but its older backups need the keys. So a copy gets
 //! them back from other copies, and a restore blanks them again unless the backup has the tenant.
 
-use super::form::Secret;
-use super::slots::{self, FILE_SLOTS, Held, KeysError, SLOT_BYTES, Slot};
+use super::form::{KeyId, Secret};
+use super::growth::base_of;
+use super::slots::{self, DESTROYED, FILE_SLOTS, Held, KeysError, SLOT_BYTES, Slot};
 use crate::replicated::Name;
 use std::collections::{BTreeSet, HashMap};
 use tidegate_journal::{Disk, DiskFile as _};
@@ -85,6 +86,54 @@ impl<D: Disk> KeyFiles<D> {
             Some(grave)
         })?;
         Ok(tenants)
+    }
+
+    /// Whether these are the keys of a standalone node. False if there is none.
+    ///
+    /// # Errors
+    /// As [`super::Keys::open`].
+    pub fn is_standalone(&self) -> Result<bool, KeysError> {
+        let mut is_standalone = false;
+        self.read(|held| is_standalone |= held.shared.is_none())?;
+        Ok(is_standalone)
+    }
+
+    /// Destroys those of a standalone node's keys that the cluster which grew from it has erased. Returns how many others are unknown
+    /// to all `sources`. It does not sync. O(keys), with memory for its own. Blocking.
+    ///
+    /// # Errors
+    /// As [`super::Keys::open`].
+    pub fn follow_erasures(&self, sources: &[Self]) -> Result<usize, KeysError> {
+        let wrap = slots::read_wrap(&self.wrap)?.ok_or(KeysError::Wrap)?;
+        let mark = super::mark_of(&wrap);
+        let mut files = Vec::new();
+        let mut own = HashMap::new();
+        for number in 0..slots::lengths(&self.keys)?.len() as u32 {
+            let file = self.keys.open(&slots::name(number))?;
+            for (slot, found) in (number * FILE_SLOTS..).zip(slots::read_file(&file, number, &wrap, false)?) {
+                if let Slot::Key(held) = found {
+                    own.insert(base_of(KeyId { slot: slot ^ mark, draw: 0 }), (slot, held.name()));
+                }
+            }
+            files.push(file);
+        }
+        let mut known = BTreeSet::new();
+        let mut erased = BTreeSet::new();
+        for source in sources {
+            source.read(|held| {
+                if let Some((name, base)) = lineage(held)
+                    && let Some((slot, own_name)) = own.get(&base)
+                {
+                    known.insert(*slot);
+                    // Another conversation has the slot if this one was erased before the growth.
+                    erased.extend((name != *own_name || rank(held) > (1, false)).then_some(*slot));
+                }
+            })?;
+        }
+        for slot in erased {
+            files[(slot / FILE_SLOTS) as usize].write_all_at(&DESTROYED, u64::from(slot % FILE_SLOTS) * SLOT_BYTES as u64)?;
+        }
+        Ok(own.len() - known.len())
     }
 
     /// Replaces the keys of some tenants with blanks. It does not sync. Blocking.
