@@ -90,7 +90,7 @@ pub mod internal {
 
     /// The first start after a restore.
     pub mod restore {
-        pub use tidegate_cell::internal::{Restore, logged_conversations, snapshot_time};
+        pub use tidegate_cell::internal::{Restore, logged_conversations, set_author, snapshot_time};
         pub use tidegate_cluster::internal::is_member;
         pub use tidegate_node::internal::EventJump;
     }

@@ -255,8 +255,8 @@ fn unpack(args: &Restore, dir: &Path, lang: Lang) -> Result<Unpacked, Failure> {
     let restored = restore_with_removals(&parts, &later, dir, tidegate_server::cluster::entropy()?, &bar);
     bar.finish_and_clear();
     let taken = restored?;
-    if let Some(heir) = heir {
-        give_to_node(dir, heir, tidegate_server::cluster::entropy()?)?;
+    if let Some((owner, heir)) = parts[0].manifest.node.zip(heir) {
+        give_to_node(dir, tidegate_model::NodeId(owner), heir, tidegate_server::cluster::entropy()?)?;
     }
     let Part { mut manifest, with_keys, .. } = parts.swap_remove(0);
     manifest.node = heir.map(|heir| heir.0).or(manifest.node);

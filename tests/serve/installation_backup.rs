@@ -29,7 +29,10 @@ fn move_to_shard_2(stand: &Stand) {
 #[test]
 fn a_backup_has_what_a_stopped_node_lacks_and_restores_on_that_node() {
     let mut stand = Stand::start(Plan::of(&[3], 0));
-    write(&stand, "s1a", "mei", "one");
+    let first = write(&stand, "s1a", "mei", "one");
+    // Its snapshot has the places of that message in its own log.
+    assert!(stand.take("s1c").terminate().0.success());
+    stand.restart("s1c");
     stand.kill("s1a");
     let stopped_ms = tidegate_server::system::wall_ms();
     let later = write(&stand, &stand.leader(1), "bo", "two");
@@ -50,6 +53,45 @@ fn a_backup_has_what_a_stopped_node_lacks_and_restores_on_that_node() {
     stand.run("restore @night @s1a --node s1a").ends(0, &[]);
     stand.start_missing();
     stand.until("the later message", || texts(&stand, "s1b", &later) == ["two"]);
+    for node in stand.names() {
+        stand.until(&format!("{node} to have the first message"), || texts(&stand, &node, &first) == ["one"]);
+    }
+}
+
+#[test]
+fn removed_users_and_replaced_tokens_stay_so_after_all_shards_are_restored_twice() {
+    let mut stand = Stand::start(Plan::of(&[1, 1], 0));
+    let user = json!({ "role": "admin" });
+    ["gone", "back"].iter().for_each(|login| drop(stand.ok("s1a", "PUT", &format!("/v1/users/{login}"), &user)));
+    stand.ok("s1a", "DELETE", "/v1/users/back", &Value::Null);
+    stand.ok("s1a", "PUT", "/v1/users/back", &user);
+    let token = stand.post("s1a", "/v1/tokens", &json!({ "name": "shop", "role": "operator", "tenant": 1 }));
+    run_at(&stand, "s1a", "backup @night --keys @keys").ends(0, &[]);
+    stand.ok("s1a", "DELETE", "/v1/users/gone", &Value::Null);
+    stand.post("s1a", &format!("/v1/tokens/{}/rotate", token["id"].as_str().expect("an id")), &json!({}));
+
+    for round in ["first", "second"] {
+        // The keys then have a later term than the backup's log after any one restore.
+        for _ in 0..3 {
+            stand.kill("s1a");
+            stand.restart("s1a");
+        }
+        stand.post("s1a", "/v1/tenants/1/do-not-call", &json!({ "addresses": [format!("{round}@example.com")] }));
+        run_at(&stand, "s1a", "backup --keys @keys").ends(0, &[]);
+        for (shard, node) in [(1, "s1a"), (2, "s2a")] {
+            lose(&mut stand, node);
+            stand.run(&format!("restore @night @{node} --shard {shard} --keys @keys")).ends(0, &[]);
+        }
+        stand.start_missing();
+        let old_secret = token["token"].as_str().expect("a token");
+        for node in stand.names() {
+            let has = |login: &str| stand.get(&node, "/v1/users").to_string().contains(&format!("\"{login}\""));
+            let is_refused = || stand.node(&node).admin_request("GET", "/v1/tenants/1/agents", old_secret, "", "").status == 401;
+            stand.until("the removals", || !has("gone") && is_refused());
+            assert!(has("back"));
+        }
+    }
+    stand.post("s1a", "/v1/tenants/1/do-not-call", &json!({ "addresses": ["third@example.com"] }));
 }
 
 #[test]
@@ -71,6 +113,7 @@ fn a_tenant_that_its_new_shard_has_lost_comes_back_from_the_old_shards_backup() 
     stand.run("history rewind -c @s2a.toml").ends(0, &[]);
     stand.restart("s2a");
     stand.until("the status to name the tenant", || run_at(&stand, "s2a", "cluster status").err.contains("restore --tenant"));
+    run_at(&stand, "s1a", "backup --keys @keys").ends(1, &["tenant 1 has no data in its shard"]);
     run_at(&stand, "s1a", "restore @night --tenant 1 --keys @keys").ends(0, &[]);
 
     assert_eq!(texts(&stand, "s1a", &conversation), ["the lamp flickers"]);

@@ -236,3 +236,21 @@ fn a_nodes_first_key_is_retired_without_a_restart() {
     stand.node("s1a").says(&format!("key {old} is not on this cluster's allow-list"));
     assert_eq!(with_old_key.admin_request("GET", "/readyz", "", "", "").status, 503);
 }
+
+#[test]
+fn the_tokens_of_a_single_node_outlive_its_growth_but_not_a_rotation() {
+    let mut stand = Stand::written(Plan { beside: vec![(NEW.to_owned(), "7".repeat(64))], ..Plan::of(&[1], 0) });
+    stand.start_alone("s1a");
+    let address = stand.address("s1a");
+    let session = session(&address);
+    stand.kill("s1a");
+    stand.write();
+    stand.start_missing();
+    reload_secrets(&stand, NEW, &[OLD]);
+    assert!(begin(&address, &session) < 300);
+    reload_secrets(&stand, NEW, &[]);
+    assert_eq!(begin(&address, &session), 401);
+    stand.kill("s1a");
+    stand.restart("s1a");
+    assert_eq!(begin(&address, &session), 401);
+}

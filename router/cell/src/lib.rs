@@ -22,5 +22,5 @@ pub mod internal {
     pub use crate::cell::handle::{policy_hashes, submit_in_term};
     pub use crate::cell::prepare::Lookup;
     pub use crate::cell::restore::Restore;
-    pub use crate::cell::snapshots::{relocate_snapshot, snapshot_time};
+    pub use crate::cell::snapshots::{relocate_snapshot, set_author, snapshot_time};
 }

@@ -81,6 +81,11 @@ impl Administration {
         tenant: Option<u32>,
         change: impl FnOnce(Option<User>) -> Result<Option<User>, Error> + Clone + Send + 'static,
     ) -> Result<(), Error> {
+        let now_ms = self.documents()?.now_ms();
+        let change = move |before: Option<User>| {
+            let created_ms = before.as_ref().map_or(Some(now_ms), |before| before.created_ms);
+            Ok::<_, Error>(change(before)?.map(|user| User { created_ms, ..user }))
+        };
         if let Some(home) = self.other_home_of(tenant).filter(|(_, tenant)| self.deletion(*tenant).is_none()) {
             let before = self.membership(login, tenant);
             let after = change(before.clone())?;

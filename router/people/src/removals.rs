@@ -2,7 +2,7 @@
 
 use crate::administration::Administration;
 use crate::error::Error;
-use crate::users::NODE;
+use crate::users::{NODE, User};
 use serde::{Deserialize, Serialize};
 use std::io;
 use tidegate_feature::internal::{RecordError, kinds};
@@ -30,6 +30,9 @@ pub enum Removal {
         login: String,
         /// None for a user of all tenants.
         tenant: Option<u32>,
+        /// Other shards may have a later user with this login, who stays.
+        #[serde(default)]
+        created_ms: Option<u64>,
     },
     /// An agent.
     Agent {
@@ -66,10 +69,17 @@ pub enum Removal {
         /// Its id.
         id: u32,
     },
-    /// An API token that was revoked, or whose secret was replaced.
+    /// An API token that was revoked.
     Token {
         /// Its id.
         id: String,
+    },
+    /// The former secret of an API token.
+    TokenSecret {
+        /// The token's id.
+        id: String,
+        /// When it was replaced. Other shards may have the new one, which stays.
+        changed_ms: u64,
     },
 }
 
@@ -97,17 +107,16 @@ impl Administration {
         }
     }
 
-    /// The same for a user. Shards tell each other of those.
-    pub(crate) async fn note_removed_user(&self, login: &str, tenant: Option<u32>) {
-        if self.other_shards().is_empty() {
-            self.note_removal(NODE, &Removal::User { login: login.to_owned(), tenant }).await;
-        }
+    /// The same for a user.
+    pub(crate) async fn note_removed_user(&self, user: &User) {
+        self.note_removal(NODE, &Removal::User { login: user.login.clone(), tenant: user.tenant, created_ms: user.created_ms })
+            .await;
     }
 
-    /// The same for a token's former secret, which a backup would bring back. Other shards would have the new one.
+    /// The same for a token's former secret, which a backup would bring back.
     pub async fn note_rotation(&self, id: &str) {
-        if self.other_shards().is_empty() {
-            self.note_removal(TenantId::NONE, &Removal::Token { id: id.to_owned() }).await;
+        if let Some(changed_ms) = self.issuer().ok().and_then(|issuer| issuer.tokens.changed_ms(id)) {
+            self.note_removal(TenantId::NONE, &Removal::TokenSecret { id: id.to_owned(), changed_ms }).await;
         }
     }
 
@@ -126,16 +135,16 @@ impl Administration {
     }
 
     /// Removes a user again, if the backup had them.
-    pub async fn repeat_user_removal(&self, login: &str, tenant: Option<u32>) -> Result<(), Error> {
-        match self.membership(login, tenant) {
+    pub async fn repeat_user_removal(&self, login: &str, tenant: Option<u32>, created_ms: Option<u64>) -> Result<(), Error> {
+        match self.membership(login, tenant).filter(|user| user.created_ms <= created_ms) {
             Some(user) => self.delete_user(&user).await,
             None => Ok(()),
         }
     }
 
-    /// Revokes a token again, if the backup had it.
-    pub async fn repeat_revocation(&self, id: &str) -> Result<(), Error> {
-        let is_known = self.issuer().is_ok_and(|issuer| issuer.tokens.view(id).is_some());
+    /// Revokes a token again, if the backup had it as it was before `before_ms`.
+    pub async fn repeat_revocation(&self, id: &str, before_ms: u64) -> Result<(), Error> {
+        let is_known = self.issuer().is_ok_and(|issuer| issuer.tokens.changed_ms(id).is_some_and(|at_ms| at_ms < before_ms));
         if is_known { self.end_token(id).await } else { Ok(()) }
     }
 

@@ -52,14 +52,15 @@ pub enum RefoundError {
 /// # Errors
 /// [`RefoundError`].
 pub fn refound<D: Disk>(disk: D, entropy: u64) -> Result<NodeId, RefoundError> {
-    refound_as(disk, None, entropy)
+    refound_as(disk, None, 0, entropy)
 }
 
-/// As [`refound`]. With `heir`, the log belongs to that node from now on.
+/// As [`refound`]. With `heir`, the log belongs to that node from now on. Its terms go on well after `known_term`, which data from a
+/// later copy may have.
 ///
 /// # Errors
 /// [`RefoundError`].
-pub fn refound_as<D: Disk>(disk: D, heir: Option<NodeId>, entropy: u64) -> Result<NodeId, RefoundError> {
+pub fn refound_as<D: Disk>(disk: D, heir: Option<NodeId>, known_term: u64, entropy: u64) -> Result<NodeId, RefoundError> {
     // The replay reads everything.
     let (journal, recovery) = Journal::open(disk, Options { verify: Verify::Tail, ..Options::default() })?;
     let mut replayed = replay(&journal, &recovery.holes)?;
@@ -79,7 +80,7 @@ pub fn refound_as<D: Disk>(disk: D, heir: Option<NodeId>, entropy: u64) -> Resul
         };
         let only = BTreeSet::from([Member { node, life: state.life }]);
         let next = Stamp { index: last.index + 1, ..last };
-        let term = state.vote.map_or(last.reign.term, |vote| vote.reign.term).saturating_add(TERMS);
+        let term = state.vote.map_or(last.reign.term, |vote| vote.reign.term).max(known_term).saturating_add(TERMS);
         let vote = Some(Vote { reign: Reign { term, leader: Member { node, life: state.life } }, granted: false });
         let state = State { origin: random.next_u64().max(1), vote, committed: Some(last), ..state.clone() };
         let body = HeadBody::Members(Members { voters: vec![only.clone()], all: only });

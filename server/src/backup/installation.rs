@@ -5,7 +5,7 @@
 use super::keys::{blank_keys, check_nothing_lost, keep_departed_keys, keep_keys_from_before_growth};
 use super::manifest::{Holds, Manifest, Stored};
 use super::taken::{create, directory, pour};
-use super::{DATA, log_of};
+use super::{DATA, log_of, of_each_cell};
 use anyhow::{Context, ensure};
 use indicatif::ProgressBar;
 use serde::{Deserialize, Serialize};
@@ -13,8 +13,10 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use tidegate_journal::RealDisk;
+use tidegate_journal::{RealDisk, SnapshotStore};
 use tidegate_model::NodeId;
+use tidegate_router::cell::SNAPSHOT_NAME;
+use tidegate_router::internal::restore::set_author;
 
 const INDEX: &str = "installation.json";
 
@@ -152,9 +154,18 @@ fn receive_file(content: &mut impl Read, stored: &Stored, to: &Path, bar: &Progr
     Ok(())
 }
 
-/// Makes a restored directory that of another node of its shard.
-pub fn give_to_node(dir: &Path, node: NodeId, entropy: u64) -> anyhow::Result<()> {
-    let (_, log) = log_of(dir);
+/// Makes the restored directory of `owner` that of another node of its shard.
+pub fn give_to_node(dir: &Path, owner: NodeId, heir: NodeId, entropy: u64) -> anyhow::Result<()> {
+    let (name, log) = log_of(dir);
+    for log in of_each_cell(dir, name) {
+        let store = SnapshotStore::new(RealDisk::open(&dir.join(log))?);
+        for id in store.list()?.into_iter().filter(|id| id.name == SNAPSHOT_NAME) {
+            let (info, mut bytes) = store.load(&id)?;
+            set_author(&mut bytes, Some((owner, heir)));
+            store.remove(&id)?;
+            store.write(id, info.position, [bytes])?;
+        }
+    }
     let disk = RealDisk::open(&log).with_context(|| format!("{} cannot be used", log.display()))?;
-    tidegate_replica::internal::refound_as(disk, Some(node), entropy).map(drop).context("the cluster cannot be re-created")
+    tidegate_replica::internal::refound_as(disk, Some(heir), 0, entropy).map(drop).context("the cluster cannot be re-created")
 }

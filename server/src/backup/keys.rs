@@ -151,6 +151,13 @@ fn renew_digests(backup: &Path, manifest: &mut Manifest) -> anyhow::Result<()> {
     manifest.write(backup)
 }
 
+/// The latest Raft term of a restored directory's keys. They may be from after an earlier restore, and a leader of an earlier term could
+/// change none of them. Keys that cannot be read here, as behind a link, count as none.
+pub(super) fn latest_term(dir: &Path) -> u64 {
+    let of_cell = |cell| key_files(dir, dir, cell).ok()??.latest_term().ok();
+    data_dir::all(dir).into_iter().filter_map(of_cell).max().unwrap_or(0)
+}
+
 /// Takes the keys of some tenants out of a stopped node's directory, or a copy of one.
 pub(super) fn blank_keys(dir: &Path, is_meant: impl Fn(TenantId) -> bool) -> anyhow::Result<()> {
     for cell in data_dir::all(dir) {

@@ -14,7 +14,7 @@ use std::io::{self, Read};
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use tidegate_journal::RealDisk;
-use tidegate_replica::refound;
+use tidegate_replica::internal::refound_as;
 
 /// Stands in a data directory for as long as a restore has not ended.
 pub(super) const UNFINISHED: &str = "restore-unfinished";
@@ -125,7 +125,7 @@ pub fn restore_with_removals(
     let (log, path) = log_of(dir);
     if !log.is_empty() {
         let disk = RealDisk::open(&path).with_context(|| format!("{} cannot be used", path.display()))?;
-        refound(disk, entropy).context("the cluster cannot be re-created")?;
+        refound_as(disk, None, super::keys::latest_term(dir), entropy).context("the cluster cannot be re-created")?;
     }
     // Only now do a cluster's last entries, which were in doubt, count as committed.
     super::epoch::mark(dir, parts.first().map_or(0, |node| node.manifest.began_ms))?;

@@ -195,7 +195,9 @@ impl Staging {
         if let Some(cluster) = self.cells.first().cluster() {
             catch_up_on_stores(cluster).await.context("the node cannot catch up with a majority of its shard")?;
         }
-        let tenants = if holds == Holds::Keys { BTreeSet::new() } else { self.complete_tenants(expected).await? };
+        let tenants = if holds == Holds::Keys { BTreeSet::new() } else { self.tenants(expected).await? };
+        // Also for the keys alone, whose former copy has that tenant's opt-outs.
+        self.check_complete()?;
         let (sender, copied) = oneshot::channel();
         let dir = self.dir.clone();
         let target = Arc::clone(staged);
@@ -222,15 +224,15 @@ impl Staging {
         Ok(Finished { status, files })
     }
 
-    /// As [`Self::tenants`], and it fails if the directory gives this shard a tenant that it lacks.
-    async fn complete_tenants(&self, expected: &Placements) -> anyhow::Result<BTreeSet<TenantId>> {
-        let tenants = self.tenants(expected).await?;
-        let Some(shards) = &self.shards else { return Ok(tenants) };
+    /// Fails if the directory gives this shard a tenant that it lacks.
+    fn check_complete(&self) -> anyhow::Result<()> {
+        let Some(shards) = &self.shards else { return Ok(()) };
+        let residents = self.residents();
         for (tenant, entry) in shards.tenants() {
-            let is_due = Some(entry.shard) == shards.own() && entry.state != State::Deleted && !self.cells.is_deleted(tenant);
-            ensure!(!is_due || tenants.contains(&tenant), "tenant {tenant} has no data in its shard; restore or delete it");
+            let is_due = Some(entry.shard) == shards.own() && entry.state == State::Active && !self.cells.is_deleted(tenant);
+            ensure!(!is_due || residents.contains(&tenant), "tenant {tenant} has no data in its shard; restore or delete it");
         }
-        Ok(tenants)
+        Ok(())
     }
 }
 

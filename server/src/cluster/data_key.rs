@@ -59,6 +59,11 @@ impl DataKey {
         Self { bytes: secret.to_vec(), verifies_until_ms: 0 }
     }
 
+    /// Whoever retires a secret wants no token of before to be accepted.
+    pub(super) fn stop_verifying(&mut self) {
+        self.verifies_until_ms = 0;
+    }
+
     pub(super) fn wrap(&self, secrets: &[Vec<u8>]) -> Wrapped {
         let copy = |secret: &Vec<u8>| {
             let mut text = self.bytes.clone();
@@ -102,7 +107,10 @@ pub(super) fn find(dir: &Path, secrets: &[Vec<u8>]) -> anyhow::Result<Found> {
         Some(Some(wrapped)) => {
             let bytes = token_key.filter(|bytes| fingerprint(bytes) == wrapped.fingerprint);
             let plain = bytes.map(|bytes| DataKey { bytes, verifies_until_ms: wrapped.verifies_until_ms });
-            wrapped.open(secrets).or(plain).map_or(Found::Locked(wrapped), Found::Key)
+            let kept = secrets.iter().filter(|secret| wrapped.open(std::slice::from_ref(secret)).is_some()).count();
+            let mut key = wrapped.open(secrets).or(plain);
+            key.iter_mut().filter(|_| kept < wrapped.copies.len()).for_each(DataKey::stop_verifying);
+            key.map_or(Found::Locked(wrapped), Found::Key)
         }
         None if has_data => {
             // A cluster node of an earlier release ignored a token.key in its directory.

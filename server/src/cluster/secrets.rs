@@ -359,6 +359,9 @@ impl Secrets {
     pub(super) async fn reload(&self, membership: &Membership) -> anyhow::Result<()> {
         let changing = self.changing.lock().await;
         let secrets = membership.secrets();
+        if self.membership().secrets().iter().any(|former| !secrets.contains(former)) {
+            self.state.write().key.iter_mut().for_each(DataKey::stop_verifying);
+        }
         let wrapped = self.state.read().key.as_ref().map(|key| key.wrap(&secrets));
         if let Some((dir, wrapped)) = self.dir.as_ref().zip(wrapped) {
             store(dir, wrapped).await?;

@@ -59,8 +59,11 @@ async fn has_tenant(api: &Api, tenant: TenantId) -> Result<bool, Problem> {
 
 async fn repeat(api: &Api, tenant: TenantId, removal: &Removal) -> Result<(), Problem> {
     match removal {
-        Removal::User { login, tenant } => api.people().repeat_user_removal(login, *tenant).await.map_err(to_problem),
-        Removal::Token { id } => api.people().repeat_revocation(id).await.map_err(to_problem),
+        Removal::User { login, tenant, created_ms } => {
+            api.people().repeat_user_removal(login, *tenant, *created_ms).await.map_err(to_problem)
+        }
+        Removal::Token { id } => api.people().repeat_revocation(id, u64::MAX).await.map_err(to_problem),
+        Removal::TokenSecret { id, changed_ms } => api.people().repeat_revocation(id, *changed_ms).await.map_err(to_problem),
         _ if !has_tenant(api, tenant).await? => Ok(()),
         Removal::Agent { seat, removals } | Removal::FormerAgent { seat, removals } => {
             let agent = AgentKey { tenant, seat: SeatId(*seat), removals: *removals };

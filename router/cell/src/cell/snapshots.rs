@@ -153,6 +153,15 @@ pub fn relocate_snapshot(
     Ok(new)
 }
 
+/// Gives a snapshot to `heir` if `owner` wrote it. Any other becomes no node's, because its positions are those of another log.
+pub fn set_author(head: &mut [u8], owner_and_heir: Option<(NodeId, NodeId)>) {
+    let Some((magic, rest)) = head.split_first_chunk_mut::<8>() else { return };
+    if let Some(author) = rest.first_chunk_mut::<8>().filter(|_| magic == MAGIC_OF_NODE) {
+        let heir = owner_and_heir.filter(|(owner, _)| owner.0.to_le_bytes() == *author);
+        *author = heir.map_or(u64::MAX, |(_, heir)| heir.0).to_le_bytes();
+    }
+}
+
 /// The term and the log time of a snapshot's last entry.
 pub fn snapshot_time(bytes: &[u8]) -> Result<(Term, Timestamp), StateError> {
     let head = Reader { bytes, at: 0 }.head()?;

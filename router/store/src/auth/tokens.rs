@@ -470,6 +470,12 @@ impl Tokens {
         self.rows.load().get(id).map(|row| row.view((self.now)()))
     }
 
+    /// When a token last got a secret or was changed otherwise.
+    #[doc(hidden)]
+    pub fn changed_ms(&self, id: &str) -> Option<u64> {
+        self.rows.load().get(id).map(|row| row.changed_ms)
+    }
+
     fn change<T>(
         &self,
         change: impl FnOnce(&mut BTreeMap<String, Arc<Row>>, u64) -> Result<T, TokensError>,

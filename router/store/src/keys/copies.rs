@@ -88,6 +88,16 @@ impl<D: Disk> KeyFiles<D> {
         Ok(tenants)
     }
 
+    /// The latest Raft term in which one of them was written.
+    ///
+    /// # Errors
+    /// As [`super::Keys::open`].
+    pub fn latest_term(&self) -> Result<u64, KeysError> {
+        let mut term = 0;
+        self.read(|held| term = held.shared.map_or(0, |mark| mark.version.term).max(term))?;
+        Ok(term)
+    }
+
     /// Whether these are the keys of a standalone node. False if there is none.
     ///
     /// # Errors
