@@ -107,9 +107,9 @@ fn a_new_cluster_with_shards_is_not_ready_before_it_has_its_tenants() {
     };
     while stand.ask("s1a", "GET", "/readyz", &Value::Null).status != 200 {
         let answer = begin(2);
-        assert!([200, 201, 503].contains(&answer.status), "{}", answer.text);
+        assert!([201, 503].contains(&answer.status) || answer.text.contains("already-open"), "{}", answer.text);
     }
-    assert!([200, 201].contains(&begin(1).status));
+    assert_eq!(begin(1).status, 201);
 }
 
 #[test]

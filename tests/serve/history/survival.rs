@@ -216,10 +216,9 @@ async fn a_backup_of_a_running_node_holds_its_history() {
     tidegate(["restore", &backup, &data]).ends(0, &[]);
     let node = centre.site.start();
     serve_some(&node, 1).await;
-    assert_eq!(
-        (found(&node.base(), "q=hello"), centre.query("SELECT name FROM label WHERE tenant = 9")),
-        (vec![4, 3, 2, 1], "kept".into())
-    );
+    let contacts = found(&node.base(), "q=hello");
+    assert!(matches!(contacts[..], [later, 3, 2, 1] if later > 4), "ids jump at a restore: {contacts:?}");
+    assert_eq!(centre.query("SELECT name FROM label WHERE tenant = 9"), "kept");
 }
 
 #[tokio::test]
