@@ -10,6 +10,7 @@ mod doctor;
 mod drill;
 mod exchange;
 mod forecast;
+mod levels;
 mod manuals;
 mod misleading_input;
 mod plan;

@@ -128,7 +128,9 @@ impl Agent {
         let channel = claim.brief.and_then(|brief| scenario.demand.get(brief.demand)?.channel.as_ref());
         let curve = scenario.channel.iter().find(|one| Some(&one.name) == channel).map_or(&[][..], |one| &one.slow_down);
         let active = self.claims.values().filter(|claim| claim.wrap_up.is_none()).count();
-        curve.get(active.saturating_sub(1)).or(curve.last()).copied().unwrap_or(1.0)
+        let factors = &scenario.group[self.run.script.shifts[self.number].group].handle_factor;
+        let own = claim.brief.and_then(|brief| factors.get(&scenario.demand.get(brief.demand)?.name));
+        curve.get(active.saturating_sub(1)).or(curve.last()).unwrap_or(&1.0) * own.unwrap_or(&1.0)
     }
 
     /// Credits the work since the last change. It must come before any change of the number of contacts.

@@ -20,7 +20,7 @@ const PLAYED: [(&str, &str); 17] = [
     ("demand.handle_profile", "grid factors"),
     ("demand.redial", "share after times_max"),
     ("demand.repeat", "share after times_max"),
-    ("group", "name skills units cost staffing shrinkage"),
+    ("group", "name skills units cost staffing shrinkage handle_factor"),
     ("group.staffing", "agents by_interval grid shift"),
     ("group.staffing.shift", "from lasts agents hand_over break"),
     ("group.staffing.shift.break", "after lasts stagger"),
@@ -83,7 +83,7 @@ mod tests {
     /// As the guide lists them.
     const LEFT_OUT: &str = "ai.questions ai.requests_per_minute ai.tokens ai.tokens_per_minute at_end campaign channel.preferred_agents \
         channel.trunks cool_down demand.arrivals.busyness demand.callback demand.deadline demand.email demand.reply_after \
-        demand.transfer demand.turns fairness group.accept group.handle_cv group.handle_factor group.handle_factors \
+        demand.transfer demand.turns fairness group.accept group.handle_cv group.handle_factors \
         group.hidden_idle group.learning group.steps_away pauses plan warm_up";
 
     /// The keys of the table that a part of the schema describes, if it is one.

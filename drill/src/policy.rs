@@ -35,6 +35,7 @@ fn divide(table: &mut Table, speed: f64) {
                 }
             }
             Value::Array(items) => items.iter_mut().filter_map(Value::as_table_mut).for_each(|table| divide(table, speed)),
+            Value::Table(levels) if key == "agent_levels" => divide(levels, speed),
             _ => {}
         }
     }

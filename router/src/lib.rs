@@ -127,6 +127,7 @@ pub mod internal {
     pub use tidegate_api::internal::{allow_drills, declared, resources, server_api};
     pub use tidegate_api::internal::{enforce_blocks, first_administrator_code};
     pub use tidegate_cell::internal::{CellBuilder, policy_hashes};
+    pub use tidegate_cell::internal::{WholeExplanation, explain_log_whole};
     pub use tidegate_cluster::internal::config_for_cell;
     pub use tidegate_cluster::internal::{Written, read_document_as_leader, relay_writes, write_document_as_leader};
     pub use tidegate_node::internal::{NodeBuilder, ReadRights, Reader, can_reserve_conversations, grow_tenant, watch_desk};

@@ -78,7 +78,7 @@ mod compat;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::calibrate::history::{
-        Latest, breaks_follow_queue, day_without_agents, handle_factor, logged_work, only_classes, tally_within,
+        Latest, breaks_follow_queue, day_without_agents, handle_factor, logged_work, only_classes, take_agents, tally_within,
     };
     pub use crate::calibrate::read::journal::{from_named_records, queue_by_number};
     pub use crate::forecast::incidents::level_changes;

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 pub struct Tune {
     /// Scenario (TOML).
     pub scenario: PathBuf,
-    /// Starting policy; defaults to the scenario's own. Its weights, head starts, slopes and step durations are tuned.
+    /// Starting policy; defaults to the scenario's own. Its weights, preferences, spares, head starts, slopes and step durations are tuned.
     #[arg(long, value_name = "FILE")]
     pub policy: Option<PathBuf>,
     /// File to write the tuned policy to.

@@ -38,6 +38,7 @@ const GROUPS: [(&str, &str, &[&str]); 4] = [
             "plan",
             "compare",
             "tune",
+            "levels",
             "calibrate",
             "backtest",
             "forecast",

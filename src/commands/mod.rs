@@ -28,6 +28,7 @@ mod init;
 pub mod intervals;
 mod journal;
 mod judged;
+pub mod levels;
 pub mod mail;
 mod manuals;
 mod merge;
@@ -84,6 +85,7 @@ pub fn run(cli: Cli, variables: impl Iterator<Item = (OsString, OsString)>) -> R
         Command::Serve(_) => Ok(()),
         Command::Staff(args) => staff::run(&args, lang),
         Command::Backtest(args) => backtest::run(&args, lang),
+        Command::Levels(args) => levels::run(&args, lang),
         Command::Simulate(args) => simulate::run(&args, lang),
         Command::Plan(args) => plan::run(&args, lang),
         Command::Planner(args) => planner::run(&args, lang),

@@ -53,6 +53,8 @@ pub(crate) enum Command {
     Staff(super::staff::Staff),
     /// Check the simulator and Erlang C and A against your own call log.
     Backtest(super::backtest::Backtest),
+    /// Learn from a call log which agents are better at which queue, and simulate the gain.
+    Levels(super::levels::Levels),
     /// Simulate a scenario: service level, waits and occupancy, with confidence intervals.
     Simulate(Simulate),
     /// Find the staffing and shifts that meet a scenario's service targets.

@@ -15,6 +15,7 @@ use anyhow::{Context, anyhow};
 use serde_json::json;
 use std::io::Write;
 use tidegate_core::policy::WholePolicy;
+use tidegate_plan::internal::fluid_bound;
 use tidegate_plan::merit::Objective;
 use tidegate_plan::tune::{Change, Tuning, WholeTuned, changes, rewrite_whole, tune_whole};
 use tidegate_sim::floor::Setup;
@@ -54,6 +55,7 @@ pub fn run(args: &Tune, lang: Lang) -> Result<(), Failure> {
     if args.json {
         print_json(&json!({
             "output": args.output, "changes": changes, "looks": tuned.looks(), "simple": tuned.simple(), "finals": tuned.finals(),
+            "bound": fluid_bound(&tuned),
         }))?;
         return paged.map(|_| ());
     }
@@ -89,6 +91,16 @@ fn says(title: &str, tuned: &WholeTuned, changes: &[Change], lang: Lang, out: &m
         Lang::Zh => writeln!(out, "共考察 {looks} 个策略；{simple} 个简单策略中最佳为“{best}”\n")?,
     }
     table(title, tuned.finals(), &[], lang, out)?;
+    if let Some(bound) = fluid_bound(tuned) {
+        let lost = bound.abandonment * 100.0;
+        let load = bound.occupancy.map_or("-".to_owned(), |share| format!("{:.1} %", share * 100.0));
+        match lang {
+            Lang::En => {
+                writeln!(out, "\nfluid bound, without chance or peaks: abandonment {lost:.1} %, load of the busiest group {load}")?
+            }
+            Lang::Zh => writeln!(out, "\n流体模型的下界（不计随机性和高峰）：放弃率 {lost:.1} %，最忙坐席组的负荷 {load}")?,
+        }
+    }
     if changes.is_empty() {
         return writeln!(
             out,

@@ -39,7 +39,7 @@ function Decision({ look, story, catalog }: { look: Look; story: Story; catalog?
       <p><b>{decisionText(look, name)}</b> {look.answer && named("offer", look.answer)}</p>
       <p class="hint">{clock(look.at_ms)} · {t("why-where", where)} {look.overdue && t("why-overdue")}</p>
       <ul>
-        {seats.map((seat) => <li key={seat.agent}>{seatText(seat)} <span class="hint">{otherwiseText(seat)}</span></li>)}
+        {seats.map((seat) => <li key={seat.agent}>{seatText(seat)} {typeof seat.level === "number" && t("why-level", { level: seat.level > 0 ? `+${seat.level}` : String(seat.level) })} <span class="hint">{otherwiseText(seat)}</span></li>)}
         {unlisted > 0 && <li>{t("why-others", { n: unlisted })}</li>}
       </ul>
     </li>

@@ -70,6 +70,7 @@ why-where = Waited { $waited } in { $queue }, at step “{ $step }”, in class 
 why-overdue = It was overdue, which outranks any score.
 why-scored = { $name } scored { $score } and was idle for { $idle }.
 why-scored-by = { $name } scored { $score } ({ $detail }) and was idle for { $idle }.
+why-level = Their level in this queue was { $level }.
 why-unable = { $name } was not eligible: { $reasons }.
 why-if = They would have been chosen { $changes }.
 why-others = Other agents not listed: { $n }.

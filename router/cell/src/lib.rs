@@ -18,6 +18,7 @@ pub mod transcript;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::cell::config::CellBuilder;
+    pub use crate::cell::explain::{WholeExplanation, explain_log_whole};
     pub use crate::cell::handle::logged_conversations;
     pub use crate::cell::handle::{policy_hashes, submit_in_term};
     pub use crate::cell::prepare::Lookup;

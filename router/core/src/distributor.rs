@@ -309,7 +309,8 @@ impl Distributor {
     /// # Panics
     /// If a limit of seats or supply classes is reached: make the limits fit the roster.
     pub fn sign_in(&mut self, seat: SeatId, profile: &AgentProfile) -> SeatSlot {
-        let skills: Vec<Skill> = plan::skills(&profile.skills);
+        let mut skills: Vec<Skill> = plan::skills(&profile.skills);
+        skills.extend(self.plan.policy.agent_levels.marks(crate::policy::levels::LevelledAgent { seat: seat.0, removals: 0 }));
         let slot = self.market.seat_insert(seat, &skills, profile.units, profile.cost_ms);
         let at = slot.0 as usize;
         self.seat_units.resize(self.seat_units.len().max(at + 1), 0);

@@ -328,6 +328,7 @@ pub struct Explainer {
     conversation: ConversationId,
     refusals: BTreeMap<SeatId, Why>,
     story: Story,
+    pub(crate) levels: crate::internal::LevelsSeen,
 }
 
 impl Explainer {
@@ -342,7 +343,7 @@ impl Explainer {
             overtaken_total: 0,
             left: None,
         };
-        Self { rows: rows.max(2), conversation: ConversationId::NONE, refusals: BTreeMap::new(), story }
+        Self { rows: rows.max(2), conversation: ConversationId::NONE, refusals: BTreeMap::new(), story, levels: BTreeMap::new() }
     }
 
     /// Takes an output of the tenant, in order; `at` is the log time of its entry.
@@ -420,6 +421,8 @@ impl Onlooker for Explainer {
         if self.story.looks.len() == LOOKS_MAX {
             return;
         }
+        let level = |seat: SeatId| Some(((look.at, look.queue.clone(), seat), tenant.agent_level(seat, &look.queue)?));
+        self.levels.extend(look.seats.iter().map(|said| said.seat).chain(look.chosen).filter_map(level));
         self.story.looks.push(look);
     }
 }

@@ -70,6 +70,7 @@ pub mod internal {
     pub use crate::embed::shared::share_with_log;
     pub use crate::pacer::{Calls as PacedCalls, Pacer};
     pub use crate::policy::desk::DeskMail;
+    pub use crate::policy::levels::{AgentLevels, LEVEL_MAX, LevelledAgent};
     pub use crate::policy::text::{desk_mail, parse_with_desk};
     pub use crate::tenant::ai_changes::ai_timelines;
     pub use crate::tenant::behaviours::{EndedContact, Progress, Unfinished, Walk};
@@ -78,6 +79,25 @@ pub mod internal {
     pub use crate::tenant::capacity::free_units;
     pub use crate::tenant::identity::holders_of;
     pub use crate::tenant::mail::mail_accounts;
+
+    /// A policy's `[agent_levels]`.
+    pub fn agent_levels(policy: &crate::policy::WholePolicy) -> &AgentLevels {
+        &policy.agent_levels
+    }
+
+    /// Replaces them.
+    pub fn set_agent_levels(policy: &mut crate::policy::WholePolicy, levels: AgentLevels) {
+        policy.agent_levels = levels;
+    }
+
+    /// The agents' levels in the decisions that an explainer has seen.
+    pub fn levels_seen(explainer: &crate::explain::Explainer) -> LevelsSeen {
+        explainer.levels.clone()
+    }
+
+    /// Each agent's level by the time and the queue of a decision. Queues without levels have no entry.
+    pub type LevelsSeen =
+        alloc::collections::BTreeMap<(tidegate_model::Timestamp, alloc::string::String, tidegate_model::SeatId), i8>;
 
     /// The callback that a conversation's customer waits for in another conversation.
     pub fn other_callback(

@@ -91,6 +91,9 @@ struct ConsideredSeat {
     why: Vec<Reason>,
     /// Each of these alone would have given this agent the contact.
     would_change: Vec<SingleChange>,
+    /// Their level in this queue, from -3 to 3, if the policy has `agent_levels` for it. It is part of `match_ms`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    level: Option<i8>,
 }
 
 /// Another contact that an agent could have taken.
@@ -166,6 +169,18 @@ struct Overtaking {
 }
 
 impl ContactExplanation {
+    /// As [`Self::new`], with the agents' levels.
+    #[doc(hidden)]
+    pub fn with_levels(tenant: TenantId, whole: &tidegate_cell::internal::WholeExplanation) -> Self {
+        let mut all = Self::new(tenant, &whole.explained);
+        for (row, look) in all.looks.iter_mut().zip(&whole.explained.story.looks) {
+            for (candidate, said) in row.candidates.iter_mut().zip(&look.seats) {
+                candidate.level = whole.levels.get(&(look.at, look.queue.clone(), said.seat)).copied();
+            }
+        }
+        all
+    }
+
     /// The JSON shape of an explanation.
     pub fn new(tenant: TenantId, explained: &Explained) -> Self {
         let story = &explained.story;
@@ -234,6 +249,7 @@ fn id(seat: SeatId) -> String {
 
 fn seat(said: &SeatSaid) -> ConsideredSeat {
     ConsideredSeat {
+        level: None,
         agent: id(said.seat),
         name: said.name.clone(),
         terms: said.terms.as_ref().map(terms),

@@ -33,6 +33,11 @@ impl FormerAgents {
         self.0.get(&seat).map_or(&[], Vec::as_slice)
     }
 
+    /// How many agents had been removed from the seat before the one who had it then; none if that one still has it.
+    pub fn removals_at(&self, seat: SeatId, at: Timestamp) -> Option<u32> {
+        self.of(seat).iter().position(|agent| at <= agent.removed_at).map(|count| count as u32)
+    }
+
     /// Who had the seat at that time, unless they still have it.
     pub fn at(&self, seat: SeatId, at: Timestamp) -> Option<&FormerAgent> {
         self.of(seat).iter().find(|agent| at <= agent.removed_at)

@@ -1,7 +1,7 @@
 //! What workforce management reads: the demand for people by queue and interval, and the periods of agents' states.
 
 use crate::report::too_large;
-use crate::rows::{HOUR_MS, exit_of};
+use crate::rows::{HOUR_MS, automation_of, exit_of};
 use crate::sql::{Db, Row, params};
 use crate::traffic::is_demand;
 use crate::{Error, History, STATES};
@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use tidegate_model::record::Exit;
 use tidegate_model::{AccountId, Millis, QueueName, ReasonName, SeatId, TenantId, Timestamp};
+use tidegate_outcomes::Automation;
 
 /// Intervals that one statement reads, so that a long range does not hold a connection.
 const INTERVALS_AT_ONCE: usize = 96;
@@ -16,14 +17,14 @@ const INTERVALS_AT_ONCE: usize = 96;
 const PERIODS_MAX: usize = 2_000_000;
 /// Stays that show which accounts feed a queue.
 const RECENT_MAX: usize = 2_000;
-/// The stays that began in a range, with their talk and wrap-up time.
+/// The columns of a stay, with its talk and wrap-up time.
 const STAYS: &str = "SELECT t.is_ai, t.cause, t.result, t.queue, t.entered_ms, t.accepted_ms,
                             (SELECT s.talk_ms + s.released_ms - s.ended_ms FROM segment s
                              WHERE s.tenant = ?1 AND s.contact = t.contact AND s.id = t.segment),
-                            t.account, t.agent, t.ended_ms
-                     FROM stay t WHERE t.tenant = ?1 AND t.entered_ms >= ?2 AND t.entered_ms < ?3";
+                            t.account, t.agent, t.ended_ms";
+const IN_RANGE: &str = "WHERE t.tenant = ?1 AND t.entered_ms >= ?2 AND t.entered_ms < ?3";
 
-/// A stay that asked for a person, and was handled or abandoned.
+/// A stay that was handled or abandoned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FinishedStay {
     /// Its queue.
@@ -36,6 +37,12 @@ pub struct FinishedStay {
     pub waited: Millis,
     /// Its agent's seat, with the talk and wrap-up time; none if the customer left while waiting.
     pub handled: Option<(SeatId, Millis)>,
+    /// How many agents were removed from that seat before this one; none if they still have it.
+    pub removals: Option<u32>,
+    /// The same number for all stays of one customer, or else of one conversation.
+    pub customer: u64,
+    /// For an AI agent's stay, whether it contained the contact.
+    pub contained: Option<bool>,
 }
 
 /// The stays that asked for a person in one queue and interval.
@@ -111,7 +118,7 @@ pub fn demand(
         let part = &boundaries[first..boundaries.len().min(first + INTERVALS_AT_ONCE + 1)];
         all.extend(history.read(|db| {
             let mut found = BTreeMap::<_, Demand>::new();
-            db.scan(STAYS, params![tenant.0, part[0], part[part.len() - 1]], |row| {
+            db.scan(&format!("{STAYS} FROM stay t {IN_RANGE}"), params![tenant.0, part[0], part[part.len() - 1]], |row| {
                 if is_demand(row) {
                     let (queue, entered) = (QueueName(row.int(3)), Timestamp(row.int(4)));
                     let start = part[part.partition_point(|start| *start <= entered) - 1];
@@ -138,14 +145,19 @@ fn is_abandoned(row: &dyn Row) -> bool {
 /// # Errors
 /// The database cannot be read, or there are too many.
 pub fn finished_stays(history: &History, tenant: TenantId, range: Range<Timestamp>) -> Result<Vec<FinishedStay>, Error> {
+    let former = history.read(|db| crate::people::FormerAgents::read(db, tenant))?;
     let finished = |row: &dyn Row| {
+        let contained = (row.int(0) > 0 && row.time(5).is_some()).then(|| automation_of(row.text(12)) == Automation::Contained);
         let entered = Timestamp(row.int(4));
         let (until, handled) = match row.time(5) {
             Some(accepted) => (accepted, Some((SeatId(row.int(8)), Millis(row.optional(6)?)))),
             None => (row.time(9).filter(|_| is_abandoned(row))?, None),
         };
         let account = AccountId(row.int(7) as u32);
-        is_demand(row).then(|| FinishedStay {
+        (is_demand(row) || contained.is_some()).then(|| FinishedStay {
+            removals: row.time(5).and_then(|accepted| former.removals_at(SeatId(row.int(8)), accepted)),
+            customer: tidegate_model::name::symbol(if row.text(10).is_empty() { row.text(11) } else { row.text(10) }),
+            contained,
             queue: QueueName(row.int(3)),
             account,
             entered,
@@ -153,7 +165,10 @@ pub fn finished_stays(history: &History, tenant: TenantId, range: Range<Timestam
             handled,
         })
     };
-    let sql = format!("{STAYS} ORDER BY t.entered_ms LIMIT {PERIODS_MAX}");
+    let sql = format!(
+        "{STAYS}, c.customer, c.conversation, c.automation FROM stay t JOIN contact c ON c.tenant = t.tenant AND c.id = t.contact
+         {IN_RANGE} ORDER BY t.entered_ms LIMIT {PERIODS_MAX}"
+    );
     let rows = history.read(|db| db.all(&sql, params![tenant.0, range.start, range.end], finished))?;
     if rows.len() >= PERIODS_MAX { Err(too_large(PERIODS_MAX, "stays")) } else { Ok(rows.into_iter().flatten().collect()) }
 }

@@ -136,7 +136,8 @@ pub fn cover(scenario: &Scenario, policy: &Policy, need: &Staffing<f64>) -> Resu
 /// # Errors
 /// [`TuneError`].
 pub fn tune(scenario: &Scenario, policy: &Policy, tuning: &Tuning, crew: &dyn Crew) -> Result<Tuned, TuneError> {
-    let WholeTuned { policy, looks, simple, finals } = tune_whole(&scenario.clone().into(), &policy.clone().into(), tuning, crew)?;
+    let WholeTuned { policy, looks, simple, finals, .. } =
+        tune_whole(&scenario.clone().into(), &policy.clone().into(), tuning, crew)?;
     Ok(Tuned { policy: policy.to_released(), looks, simple, finals })
 }
 

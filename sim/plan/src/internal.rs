@@ -8,8 +8,15 @@ pub use crate::by_agent::{
     roster_of, rostering_flags, solve_by_agent, violations, write_people, write_shifts,
 };
 pub use crate::staff::described::{Pooled, staff_described, staff_log};
+pub use crate::tune::fluid::{FluidBound, fluid_bound};
 pub use crate::whole_outcome::WholeOutcome;
 pub use crate::work::{DEADLINE_MIN_S, Work};
+
+/// Agents' levels, learned from a call log.
+pub mod levels {
+    pub use crate::levels::{AgentRow, AiContact, AiRow, Change, Evaluation, Levels, Options, Proposal, Verdict};
+    pub use crate::levels::{as_json, propose, write_into};
+}
 
 use crate::compare::{CompareError, Comparison, Contender, Question};
 use crate::day::{Day, DayError};

@@ -38,6 +38,7 @@ mod planner;
 
 mod agents;
 mod by_agent;
+mod levels;
 mod work;
 
 mod compat;

@@ -192,6 +192,14 @@ pub fn only_classes(log: &History, is_kept: impl Fn(&str) -> bool, is_one_at_a_t
     only
 }
 
+/// Makes the contacts of some agents ones that asked for none, and returns them as they were.
+pub fn take_agents(log: &mut History, is_taken: impl Fn(&str) -> bool) -> Vec<Observed> {
+    let names = &log.names;
+    let theirs =
+        log.days.values_mut().flatten().filter(|contact| contact.agent.is_some_and(|agent| is_taken(names.agent_name(agent))));
+    theirs.map(|contact| std::mem::replace(contact, Observed { ended: Ended::BeforeAsking, agent: None, ..*contact })).collect()
+}
+
 /// Passes a log on to another sink, and keeps its latest days.
 #[derive(Debug)]
 pub struct Latest<S> {

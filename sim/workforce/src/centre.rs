@@ -90,7 +90,7 @@ impl ActivePolicy {
     }
 }
 
-/// One contact's stay in a queue, once it is over. AI agents' contacts and outbound ones are left out.
+/// One contact's stay in a queue, once it is over. Outbound contacts are left out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Contact {
     /// The queue's name.
@@ -103,6 +103,10 @@ pub struct Contact {
     pub waited_ms: u64,
     /// Its agent, with their talk and wrap-up time; `None` if the customer left while waiting.
     pub handled: Option<(PersonId, u64)>,
+    /// The same number for all contacts of one customer.
+    pub customer: u64,
+    /// If its agent is an AI agent, whether that contained it.
+    pub contained: Option<bool>,
 }
 
 /// The demand for people in one queue, channel and interval. AI agents' contacts and outbound ones are left out.

@@ -5,6 +5,7 @@
 use crate::say::Lang;
 use std::fmt::Write as _;
 use tidegate_core::explain::{Answer, Changed, Explanation, SeatSaid, Story, Why};
+use tidegate_core::internal::LevelsSeen;
 use tidegate_matcher::market::Change;
 use tidegate_model::output::Rescind;
 use tidegate_model::record::{Exit, Face, Terms};
@@ -12,7 +13,7 @@ use tidegate_model::{TenantId, Timestamp};
 use tidegate_sim::scenario::Moment;
 
 /// The whole story as text.
-pub fn tell(tenant: TenantId, story: &Story, is_whole: bool, lang: Lang) -> String {
+pub fn tell(tenant: TenantId, story: &Story, levels: &LevelsSeen, is_whole: bool, lang: Lang) -> String {
     let mut text = format!("{} {} ({} {})", lang.say("contact", "会话"), story.contact.0, lang.say("tenant", "租户"), tenant.0);
     if let Some(asked) = story.asked_at {
         text += &format!(", {} {}", lang.say("asked for an agent at", "请求人工时间"), clock(asked));
@@ -31,7 +32,7 @@ pub fn tell(tenant: TenantId, story: &Story, is_whole: bool, lang: Lang) -> Stri
     }
     for look in &story.looks {
         text += "\n";
-        text += &one(look, lang);
+        text += &one(look, levels, lang);
     }
     let more = (story.looks_total as usize).saturating_sub(story.looks.len());
     if more > 0 {
@@ -61,9 +62,13 @@ pub fn tell(tenant: TenantId, story: &Story, is_whole: bool, lang: Lang) -> Stri
 }
 
 /// One decision, or one search that found nobody.
-fn one(look: &Explanation, lang: Lang) -> String {
+fn one(look: &Explanation, levels: &LevelsSeen, lang: Lang) -> String {
     let waited = seconds(look.waited.0 as f64);
     let mut text = format!("{}  {} {waited}: ", clock(look.at), lang.say("after waiting", "已等待"));
+    let level = |seat| {
+        let level = levels.get(&(look.at, look.queue.clone(), seat));
+        level.map_or_else(String::new, |level| format!(", {} {level:+}", lang.say("level", "等级")))
+    };
     let chosen = look.seats.iter().find(|seat| Some(seat.seat) == look.chosen);
     match look.face {
         Face::Picked => text += lang.say("picked by the agent, ", "坐席自选，"),
@@ -90,7 +95,13 @@ fn one(look: &Explanation, lang: Lang) -> String {
     );
     if look.face == Face::SelectContact {
         let words = lang.say("the agent was free and could take", "坐席空闲，可接会话数");
-        _ = writeln!(text, "  {words} {}{}", look.waiting, lang.say(if look.waiting == 1 { " contact" } else { " contacts" }, ""));
+        let level = look.chosen.map(level).unwrap_or_default();
+        _ = writeln!(
+            text,
+            "  {words} {}{}{level}",
+            look.waiting,
+            lang.say(if look.waiting == 1 { " contact" } else { " contacts" }, "")
+        );
         for other in &look.contacts {
             _ = writeln!(text, "    {} {}: {}", lang.say("contact", "会话"), other.contact.0, terms(&other.terms, lang));
             text += &changes(&other.changes, lang);
@@ -100,7 +111,7 @@ fn one(look: &Explanation, lang: Lang) -> String {
         for seat in &look.seats {
             let idle = seat.idle.map_or_else(String::new, |idle| seconds(idle.0 as f64));
             let score = seat.terms.as_ref().map_or_else(String::new, |t| terms(t, lang));
-            _ = writeln!(text, "    {}: {} {idle}, {score}", named(seat), lang.say("idle for", "已空闲"));
+            _ = writeln!(text, "    {}{}: {} {idle}, {score}", named(seat), level(seat.seat), lang.say("idle for", "已空闲"));
             text += &changes(&seat.changes, lang);
         }
     }

@@ -569,6 +569,19 @@ tidegate-backtest = 用自己的通话记录检验仿真器以及 Erlang C 和 A
     .reps = 每个预测日的重复次数
     .seed = 随机种子
 
+tidegate-levels = 从通话记录中学习各坐席擅长的技能组，并仿真其收益
+    .files = 通话记录，每个会话一行，须含坐席列，最好含客户列；多个文件视为同一份记录
+    .learn-weeks = 用记录开头的几周学习，其余只用于检验；默认为三分之二的天数
+    .chat = 没有渠道列的记录中，会话均为在线会话；没有等待时长的记录中，时间即坐席接入的时间
+    .ai = 记录中属于 AI 坐席的坐席。可重复
+    .within = 服务水平的时间阈值，如 20（秒）或 2min
+    .widening-max = 坐席占用率的差距最多可扩大的百分点数
+    .estimates = 同时显示每位坐席的估计值
+    .policy = 要写入等级的策略
+    .output = 等级获得推荐时，写入该策略的文件
+    .seat = 坐席的坐席号（记录中是姓名而非坐席号时）。可重复
+    .seed = 随机种子
+
 tidegate-intervals = 转换时段数据文件：Genesys、Calabrio、NICE IEX、Amazon Connect 等
 tidegate-intervals-convert = 将时段数据文件转换为另一系统的格式
     .from-file = 输入：任一受支持格式的文本文件、工作簿或 Parquet

@@ -27,6 +27,7 @@ mod journey;
 mod kept;
 mod keys;
 mod knowledge;
+mod levels;
 mod mail;
 mod markup;
 mod owed;

@@ -1,16 +1,17 @@
 //! The demo shop as the README shows it. It runs in the long tier.
 
 use crate::support::{AWAKE, picture, write};
+use std::path::Path;
 use std::process::Stdio;
 use tidegate_browser::{Browser, binary};
 use tokio::io::{AsyncBufReadExt, BufReader};
-use tokio::process::Command;
+use tokio::process::{Child, Command};
 
-async fn tour(lang: &str, [human, today, reply]: [&str; 3]) {
-    let dir = tempfile::tempdir().expect("a directory");
+/// Starts the demo shop, and returns it with the address of its console.
+pub async fn demo(lang: &str, dir: &Path) -> (Child, String) {
     let mut command = Command::new(binary());
     // Without a search path the demo opens no browser of its own.
-    command.args(["demo", "--open", "--lang", lang]).env("PATH", "").env("TMPDIR", dir.path()).current_dir(dir.path());
+    command.args(["demo", "--open", "--lang", lang]).env("PATH", "").env("TMPDIR", dir).current_dir(dir);
     let mut demo = command.stdout(Stdio::null()).stderr(Stdio::piped()).kill_on_drop(true).spawn().expect("the binary runs");
     let mut lines = BufReader::new(demo.stderr.take().expect("piped")).lines();
     let address = loop {
@@ -19,6 +20,13 @@ async fn tour(lang: &str, [human, today, reply]: [&str; 3]) {
             break line[at..].to_owned();
         }
     };
+    tokio::spawn(async move { while let Ok(Some(_)) = lines.next_line().await {} });
+    (demo, address)
+}
+
+async fn tour(lang: &str, [human, today, reply]: [&str; 3]) {
+    let dir = tempfile::tempdir().expect("a directory");
+    let (_demo, address) = demo(lang, dir.path()).await;
     let browser = Browser::start(1440, 900, AWAKE).await;
     let shows = |selector: &str, text: &str| format!("document.querySelector('{selector}')?.textContent.includes('{text}')");
     browser.go(&address).await;

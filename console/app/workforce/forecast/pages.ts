@@ -1,11 +1,12 @@
 // The pages of this folder.
 
-import { CalendarHeart, ChartLine, FileSpreadsheet, Target, UsersRound } from "lucide-preact";
+import { CalendarHeart, ChartLine, FileSpreadsheet, Medal, Target, UsersRound } from "lucide-preact";
 import type { WorkforcePage } from "../registry";
 import { AccuracyPage } from "./accuracy";
 import { DataPage } from "./data";
 import { EventsPage } from "./events";
 import { ForecastPage } from "./forecast";
+import { LevelsPage } from "./levels";
 import { t } from "./messages";
 import { StaffingPage } from "./staffing";
 import "./forecast.css";
@@ -15,5 +16,6 @@ export const pages: WorkforcePage[] = [
   { id: "forecast", group: "plan", icon: ChartLine, label: () => t("forecast"), view: ForecastPage, who: "planner" },
   { id: "staffing", group: "plan", icon: UsersRound, label: () => t("staffing"), view: StaffingPage, who: "planner" },
   { id: "accuracy", group: "follow", icon: Target, label: () => t("accuracy"), view: AccuracyPage, who: "planner" },
+  { id: "levels", group: "follow", icon: Medal, label: () => t("levels"), view: LevelsPage, who: "planner", needsNode: true },
   { id: "events", group: "setup", icon: CalendarHeart, label: () => t("events"), view: EventsPage, who: "planner" },
 ];

@@ -51,6 +51,15 @@ pub struct Explained {
     pub is_whole: bool,
 }
 
+/// An answer, with the levels that the policy gave its agents.
+#[derive(Debug)]
+pub struct WholeExplanation {
+    /// The rest.
+    pub explained: Explained,
+    /// The levels.
+    pub levels: tidegate_core::internal::LevelsSeen,
+}
+
 /// Why there is no explanation.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -117,7 +126,7 @@ pub enum ExplainError {
 /// A question to the keeper.
 pub(crate) struct Question {
     pub ask: Ask,
-    pub answer: oneshot::Sender<Result<Explained, ExplainError>>,
+    pub answer: oneshot::Sender<Result<WholeExplanation, ExplainError>>,
 }
 
 /// Answers one; called by the keeper.
@@ -143,6 +152,14 @@ pub(crate) fn answer(question: Question, vault: &dyn Vault, files: &dyn LogFiles
 /// # Errors
 /// [`ExplainError`], by cause.
 pub fn explain_log<D: Disk + Clone>(disk: D, ask: &Ask) -> Result<Explained, ExplainError> {
+    explain_log_whole(disk, ask).map(|whole| whole.explained)
+}
+
+/// As [`explain_log`], with the agents' levels.
+///
+/// # Errors
+/// [`ExplainError`], by cause.
+pub fn explain_log_whole<D: Disk + Clone>(disk: D, ask: &Ask) -> Result<WholeExplanation, ExplainError> {
     vault_of(disk)?.tell(ask, &mut || true)
 }
 
@@ -185,7 +202,7 @@ struct Start {
 
 impl<D: Disk> DiskVault<D> {
     /// Explains a contact. `go_on` is asked now and then.
-    pub(super) fn tell(&self, ask: &Ask, go_on: &mut dyn FnMut() -> bool) -> Result<Explained, ExplainError> {
+    pub(super) fn tell(&self, ask: &Ask, go_on: &mut dyn FnMut() -> bool) -> Result<WholeExplanation, ExplainError> {
         let Start { mut machine, seq: mut after, resume, mut is_whole } = self.start(ask)?;
         let mut explainer = Explainer::new(ask.contact, ask.rows);
         let mut entries = 0_u64;
@@ -230,6 +247,7 @@ impl<D: Disk> DiskVault<D> {
         if let Some(waiting) = open.filter(|open| !is_whole && open.stage == OpenStage::Waiting) {
             explainer.sees(&machine, Found::Nobody { contact: ask.contact, conversation: waiting.conversation });
         }
+        let levels = tidegate_core::internal::levels_seen(&explainer);
         let story = explainer.finish();
         if ask.contact.0 > newest || ask.contact.is_none() {
             return Err(ExplainError::UnknownContact { tenant: ask.tenant, contact: ask.contact, newest });
@@ -237,7 +255,7 @@ impl<D: Disk> DiskVault<D> {
         if !is_whole && story.looks.is_empty() && story.left.is_none() && open.is_none() {
             return Err(ExplainError::Forgotten { contact: ask.contact });
         }
-        Ok(Explained { story, is_whole })
+        Ok(WholeExplanation { explained: Explained { story, is_whole }, levels })
     }
 
     /// The newest state before the contact began: a snapshot, or the log's beginning; else the oldest that there is.

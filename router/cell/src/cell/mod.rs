@@ -44,7 +44,7 @@ mod batch_delay;
 pub(crate) mod config;
 mod divergence;
 mod egress;
-mod explain;
+pub(crate) mod explain;
 mod fair;
 mod flood;
 mod follow;

@@ -21,6 +21,7 @@ const PEAK_PLANS: u8 = 6;
 const ASYNC_QUEUES: u8 = 7;
 const OUTBOUND_RESERVES: u8 = 8;
 const WORKFLOWS: u8 = 9;
+const AGENT_LEVELS: u8 = 10;
 
 pub(crate) fn whole_policy(policy: &WholePolicy, version: u32) -> Vec<u8> {
     if version < since::SECTIONS {
@@ -35,6 +36,7 @@ pub(crate) fn whole_policy(policy: &WholePolicy, version: u32) -> Vec<u8> {
         peak_plans,
         async_queues,
         outbound_reserves,
+        agent_levels,
     } = policy;
     let mut bytes = alloc::vec![FORMAT];
     let mut sections = Writer(&mut bytes);
@@ -49,6 +51,7 @@ pub(crate) fn whole_policy(policy: &WholePolicy, version: u32) -> Vec<u8> {
     let workflows = async_queues.iter().map(|(name, queue)| (name, queue.workflow));
     let workflows: Vec<_> = workflows.filter(|(_, workflow)| *workflow != Workflow::default()).collect();
     sections.value_if(!workflows.is_empty(), WORKFLOWS, &workflows);
+    sections.value_if(!agent_levels.is_empty(), AGENT_LEVELS, agent_levels);
     sections.end();
     bytes
 }
@@ -84,10 +87,12 @@ fn read_sections(bytes: &[u8]) -> Result<WholePolicy, Malformed> {
         peak_plans: sections.value_or_default(PEAK_PLANS)?,
         async_queues: sections.value_or_default(ASYNC_QUEUES)?,
         outbound_reserves: sections.value_or_default(OUTBOUND_RESERVES)?,
+        agent_levels: Default::default(),
     };
     let workflows: Vec<(String, Workflow)> = sections.value_or_default(WORKFLOWS)?;
     for (name, workflow) in workflows {
         policy.async_queues.get_mut(&name).ok_or(Malformed)?.workflow = workflow;
     }
+    policy.agent_levels = sections.value_or_default(AGENT_LEVELS)?;
     sections.end().map(|()| policy)
 }

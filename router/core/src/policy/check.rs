@@ -223,6 +223,7 @@ pub(super) fn check_whole(settings: &WholePolicy) -> Result<(), PolicyFault> {
         }
     }
     check_scores(settings)?;
+    settings.agent_levels.check(policy)?;
     span("exclude_for".into(), settings.options().exclude_for, Millis(0))?;
     super::peak::check(settings.peak_plans(), policy)
 }

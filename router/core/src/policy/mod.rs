@@ -8,6 +8,7 @@ pub(crate) mod capacity;
 pub(crate) mod check;
 pub(crate) mod desk;
 mod duration;
+pub(crate) mod levels;
 mod nearest;
 mod options;
 pub(crate) mod peak;

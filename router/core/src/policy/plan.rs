@@ -181,7 +181,8 @@ impl Plan {
         let capacity = Capacity::of(policy);
         let places = Places::of(policy);
         let queue = |q: &tidegate_model::policy::Queue| {
-            let plan = queue_plan(q, whole.routing(&q.name), policy, &places);
+            let mut plan = queue_plan(q, whole.routing(&q.name), policy, &places);
+            plan.steps.iter_mut().for_each(|step| step.prefers.extend(whole.agent_levels.preferences(&q.name)));
             let asynchronous = whole.async_queue(&q.name);
             QueuePlan {
                 marked_as: capacity.as_ref().map(|capacity| capacity.marked_as(plan.name)),

@@ -1,6 +1,7 @@
 //! [`WholePolicy`]: a policy with all its settings, as one value.
 
 use super::check::{PolicyFault, check_whole};
+use super::levels::AgentLevels;
 use super::routing::DEFAULT_LEVEL_WEIGHT;
 use super::{AsyncQueue, FileFaults, Options, PeakPlan, QueueRouting, QueueSelection, StepRouting};
 use alloc::collections::BTreeMap;
@@ -39,6 +40,7 @@ pub struct WholePolicy {
     pub(crate) async_queues: BTreeMap<String, AsyncQueue>,
     /// By the queue's name; none is zero.
     pub(crate) outbound_reserves: BTreeMap<String, u16>,
+    pub(crate) agent_levels: AgentLevels,
 }
 
 impl WholePolicy {
@@ -52,6 +54,7 @@ impl WholePolicy {
             peak_plans: Vec::new(),
             async_queues: BTreeMap::new(),
             outbound_reserves: BTreeMap::new(),
+            agent_levels: AgentLevels::default(),
         }
     }
 
@@ -92,6 +95,7 @@ impl WholePolicy {
         let asynchronous = self.base.queues.iter().find(|queue| self.async_queues.contains_key(&queue.name));
         let workflow = self.async_queues.iter().find_map(|(name, queue)| Some((name, queue.workflow.changed_key()?)));
         let settings = [
+            (!self.agent_levels.is_empty()).then(|| (since::AGENT_LEVELS, "agent_levels".into())),
             workflow.map(|(queue, key)| (since::OWED_WORK, alloc::format!("queue \"{queue}\".{key}"))),
             self.outbound_reserves
                 .keys()

@@ -234,9 +234,9 @@ impl Tenant {
         self.free_empty_lanes();
         let sets = core::mem::take(&mut self.lane_sets);
         self.lane_set_index.clear();
-        let parked = self.parks();
+        let had_rules = self.parks() || self.has_agent_levels();
         let before = self.plan.replace(plan);
-        if parked || self.parks() || !self.beside.shifts.is_empty() {
+        if had_rules || self.parks() || self.has_agent_levels() || !self.beside.shifts.is_empty() {
             // Before anybody looks for anybody: what a seat had room for was said by the old rules.
             self.steps.push_back(Step::Seats { from: 0 });
         }

@@ -8,9 +8,10 @@ use super::Tenant;
 use super::state::{NOWHERE, Owner, Seat, Stage, Step};
 use crate::liveness::Agents;
 use crate::policy::capacity::{Capacity, Doing, Held};
+use crate::policy::levels::LevelledAgent;
 use crate::timers::Timed;
 use alloc::vec::Vec;
-use tidegate_matcher::market::SeatSlot;
+use tidegate_matcher::market::{SeatSlot, Skill};
 use tidegate_model::internal::since;
 use tidegate_model::output::{Parked, SeatNotice};
 use tidegate_model::{QueueName, SeatId, Timestamp};
@@ -81,12 +82,34 @@ impl Tenant {
         free.max(seat.units.saturating_sub(stand.taken.saturating_sub(units)))
     }
 
+    fn levelled(&self, seat: SeatId) -> LevelledAgent {
+        LevelledAgent { seat: seat.0, removals: self.seat_access(seat).removals }
+    }
+
+    pub(super) fn has_agent_levels(&self) -> bool {
+        self.plan.as_ref().is_some_and(|plan| !plan.policy.agent_levels.is_empty())
+    }
+
+    /// None if the queue has no levels.
+    pub(crate) fn agent_level(&self, seat: SeatId, queue: &str) -> Option<i8> {
+        self.plan.as_ref()?.policy.agent_levels.level(queue, self.levelled(seat))
+    }
+
+    /// An agent's skills, and the marks of their levels.
+    pub(super) fn levelled_profile(&self, seat: &Seat) -> Vec<Skill> {
+        let mut profile = seat.profile();
+        if let Some(plan) = self.plan.as_ref().filter(|_| self.has_agent_levels()) {
+            profile.extend(plan.policy.agent_levels.marks(self.levelled(seat.id)));
+        }
+        profile
+    }
+
     /// Tells the market what the seat is good for now: its skills, what it can no longer finish, and its room. Whether that is
     /// heard: without a free supply class the seat keeps its profile, and takes nothing new where its room could not be told.
     pub(super) fn tell_market(&mut self, slot: u32) -> bool {
         let Some(seat) = self.seats.get(slot).filter(|seat| seat.market != NOWHERE) else { return false };
         let (market, cost_ms) = (SeatSlot(seat.market), seat.cost_ms);
-        let mut profile = seat.profile();
+        let mut profile = self.levelled_profile(seat);
         profile.extend(self.too_long(slot));
         let free = match self.capacity() {
             Some(capacity) => {

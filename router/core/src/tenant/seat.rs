@@ -392,7 +392,8 @@ impl Tenant {
             self.notify(id, SeatNotice::Presence { presence });
             return self.settle_open(slot);
         }
-        let (id, profile, units, cost_ms) = (seat.id, seat.profile(), seat.units, seat.cost_ms);
+        let Some(seat) = self.seats.get(slot) else { return };
+        let (id, profile, units, cost_ms) = (seat.id, self.levelled_profile(seat), seat.units, seat.cost_ms);
         let SeatSlot(market) = self.market.seat_insert(id, &profile, units, cost_ms);
         if let Some(seat) = self.seats.get_mut(slot) {
             seat.market = market;

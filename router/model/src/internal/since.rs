@@ -135,3 +135,5 @@ pub const STANDBY: u32 = 11;
 pub const LOST_RECORDINGS: u32 = 11;
 /// A callback that the carrier did not place costs none of its attempts.
 pub const UNPLACED_CALLBACKS: u32 = 11;
+/// A policy's `agent_levels`.
+pub const AGENT_LEVELS: u32 = 11;

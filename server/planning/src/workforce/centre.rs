@@ -316,15 +316,16 @@ impl Centre for NodeCentre {
         let channels = traffic_scope(&self.history, self.tenant).map_err(unreadable)?.channels;
         let names = self.names(&self.desk())?;
         let seats: BTreeSet<SeatId> = stays.iter().filter_map(|stay| Some(stay.handled?.0)).collect();
-        let people: BTreeMap<SeatId, PersonId> = self.query(move |machine| {
-            seats.into_iter().map(|seat| (seat, person_id(seat, machine.seat_access(seat).removals))).collect()
-        })?;
+        let removals: BTreeMap<SeatId, u32> =
+            self.query(move |machine| seats.into_iter().map(|seat| (seat, machine.seat_access(seat).removals)).collect())?;
         let contacts = stays.into_iter().map(|stay| Contact {
             queue: names.text(stay.queue.0),
             channel: channel(&channels, stay.account).to_owned(),
             entered_ms: stay.entered.0.cast_signed(),
             waited_ms: stay.waited.0,
-            handled: stay.handled.map(|(seat, time)| (people[&seat].clone(), time.0)),
+            handled: stay.handled.map(|(seat, time)| (person_id(seat, stay.removals.unwrap_or(removals[&seat])), time.0)),
+            customer: stay.customer,
+            contained: stay.contained,
         });
         Ok(contacts.collect())
     }

@@ -257,11 +257,22 @@ impl<'a> Fit<'a> {
 
     /// A day of the log, ready to simulate. Without fitted pauses, its agents take the breaks that its contacts suggest.
     pub(crate) fn setup(&self, day: DayNumber, within_s: f64) -> Result<Setup, BacktestError> {
+        self.changed_setup(day, within_s, |_| {})
+    }
+
+    /// The same after a change of its scenario, which has a group for each agent.
+    pub(crate) fn changed_setup(
+        &self,
+        day: DayNumber,
+        within_s: f64,
+        change: impl FnOnce(&mut Scenario),
+    ) -> Result<Setup, BacktestError> {
         let mut scenario = match self.pauses {
             Some(_) => self.with_shifts(day)?,
             None => self.log.recorded_day(day, &self.calibration, &self.policy_text, &self.streams)?,
         };
         scenario.within = span(within_s);
+        change(&mut scenario);
         let pauses = if scenario.group.len() > ROWS_MAX { &self.anonymous } else { &self.pauses };
         self.setup_of(scenario, pauses.as_ref())
     }

@@ -1,19 +1,22 @@
 //! Tuning: the numbers of a policy, searched so that the floor does better by goals with weights.
 //!
 //! [`tune_whole`] goes in three steps, each with customers that the one before has not seen: a pattern search over the [`Knob`]s
-//! under common random numbers; the best of the simple policies ([`simple`]: first come first served, and strict orders of the
+//! and preferences, under common random numbers and also from the fluid model's prices; the best of the simple policies ([`simple`]: first come first served, and strict orders of the
 //! queues); and the finalists against that one and the given one, selected by Kim and Nelson's procedure. A search finds what
 //! was lucky with its customers; only the last step says what a policy is worth. [`rewrite_whole`] puts the outcome into the given
 //! file, whose names and comments stay, for the live router to load.
 //!
 //! What is tuned is what a policy file says. An agent's cost stands in the roster and stays as it is. Nothing here knows files.
 
+pub(crate) mod fluid;
 pub(crate) mod knobs;
+mod levers;
 mod search;
 mod text;
 
 pub use crate::compat::{Tuned, knobs, rewrite, simple, tune};
 pub use knobs::Knob;
+pub(crate) use text::span;
 pub use text::{Change, RewriteError, changes, rewrite_whole};
 
 use crate::compare::{CompareError, Comparison, Contender, Question, compare};
@@ -64,6 +67,7 @@ pub struct WholeTuned {
     pub(crate) looks: usize,
     pub(crate) simple: Comparison,
     pub(crate) finals: Comparison,
+    pub(crate) bound: Option<fluid::FluidBound>,
 }
 
 impl WholeTuned {
@@ -103,7 +107,7 @@ pub fn tune_whole(
     tuning: &Tuning,
     crew: &dyn Crew,
 ) -> Result<WholeTuned, TuneError> {
-    let knobs = knobs::knobs(policy, scenario.base());
+    let knobs = levers::levers(policy, scenario.base());
     if knobs.is_empty() {
         return Err(TuneError::NoKnobs);
     }
@@ -126,9 +130,21 @@ pub fn tune_whole(
     let best = plain.iter().find(|(name, _)| *name == best.name).map_or(&plain[0], |best| best);
 
     let mut played = Played::new(scenario, tuning, crew);
-    // From both, because a search that only goes uphill ends on the nearest hill.
-    let found = [&best.1, policy].map(|from| search(from, &knobs, &mut played));
-    let tuned = found.into_iter().flatten().max_by(|a, b| a.1.total_cmp(&b.1)).ok_or(CompareError::Stopped)?.0;
+    let fluid = fluid::Fluid::of(&contender(AS_GIVEN, policy)?.setup, tuning, crew);
+    let bound = fluid.as_ref().and_then(fluid::Fluid::bound);
+    // From each, the best first, because a search that only goes uphill ends on the nearest hill.
+    let mut starts = vec![best.1.clone(), policy.clone()];
+    starts.extend(
+        fluid.iter().flat_map(|fluid| [policy, &plain[0].1].map(|from| fluid.starts(from, scenario.base(), &knobs))).flatten(),
+    );
+    let mut starts: Vec<_> = starts.into_iter().filter_map(|start| Some((played.score(&start)?, start))).collect();
+    starts.sort_by(|a, b| b.0.total_cmp(&a.0));
+    let tuned = starts
+        .iter()
+        .filter_map(|(_, from)| search(from, &knobs, &mut played))
+        .max_by(|a, b| a.1.total_cmp(&b.1))
+        .ok_or(CompareError::Stopped)?
+        .0;
 
     let mut finalists = vec![best.clone()];
     for (name, policy) in [(AS_GIVEN, policy), (TUNED, &tuned)] {
@@ -138,7 +154,7 @@ pub fn tune_whole(
     }
     if finalists.len() == 1 {
         // The search came back to where it began: the simple policy is the given one and the best.
-        return Ok(WholeTuned { policy: policy.clone(), looks: played.looks(), finals: simple.clone(), simple });
+        return Ok(WholeTuned { policy: policy.clone(), looks: played.looks(), finals: simple.clone(), simple, bound });
     }
     let contenders: Vec<Contender> = finalists.iter().map(|(name, policy)| contender(name, policy)).collect::<Result<_, _>>()?;
     let finals = compare(&contenders, &question(tuning.seed.wrapping_add(2)), crew)?;
@@ -149,5 +165,5 @@ pub fn tune_whole(
     let given = selection.places.iter().find(|place| named(&place.name) == Some(policy));
     let stays = given.is_some_and(|given| given.left || libm::fabs(given.figure - best.figure) < selection.indifference);
     let winner = named(&best.name).filter(|_| !stays).unwrap_or(policy).clone();
-    Ok(WholeTuned { policy: winner, looks: played.looks(), simple, finals })
+    Ok(WholeTuned { policy: winner, looks: played.looks(), simple, finals, bound })
 }

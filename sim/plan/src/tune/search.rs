@@ -7,8 +7,9 @@
 //!
 //! Source: R. Hooke, T. A. Jeeves, Journal of the ACM 8 (1961) 212-229.
 
+use super::Tuning;
 use super::knobs::with_base;
-use super::{Knob, Tuning};
+use super::levers::Lever;
 use crate::compare::play;
 use crate::merit::Prices;
 use std::collections::BTreeMap;
@@ -38,7 +39,7 @@ impl<'a> Played<'a> {
     }
 
     /// The policy's score; `None` for one that no router would load, and past the last look.
-    fn score(&mut self, policy: &WholePolicy) -> Option<f64> {
+    pub(super) fn score(&mut self, policy: &WholePolicy) -> Option<f64> {
         let key = policy.encode(policy.required_version());
         if let Some(known) = self.scores.get(&key) {
             return *known;
@@ -60,7 +61,7 @@ impl<'a> Played<'a> {
 }
 
 /// The best policy that is found uphill of `from`, with its score.
-pub(super) fn search(from: &WholePolicy, knobs: &[Knob], played: &mut Played<'_>) -> Option<(WholePolicy, f64)> {
+pub(super) fn search(from: &WholePolicy, knobs: &[Lever], played: &mut Played<'_>) -> Option<(WholePolicy, f64)> {
     let mut best = (from.clone(), played.score(from)?);
     let mut stride = STRIDE;
     while stride > 0 {

@@ -5,6 +5,7 @@
 
 use super::Knob;
 use super::knobs::LATE;
+use super::levers::expression;
 use serde::Serialize;
 use thiserror::Error;
 use tidegate_core::policy::{FileFaults, WholePolicy};
@@ -72,7 +73,54 @@ pub fn changes(from: &Policy, to: &Policy) -> Vec<Change> {
         from: String::new(),
         to: span(late.weight_ms),
     });
-    all(from).into_iter().filter(differs).map(change).chain(late).collect()
+    let slope = |policy: &Policy| (policy.idle_slope_q16 as f64 / ONE_Q16 as f64).to_string();
+    let idle_slope = Change { field: "idle_slope".to_owned(), from: slope(from), to: slope(to) };
+    let of_steps = steps(from, to).flat_map(|(queue, from, to)| {
+        let field = |key: &str| format!("queue \"{}\".step \"{}\".{key}", queue.name, from.name);
+        let prefers = |step: &Step| {
+            Vec::from_iter(step.prefers.iter().map(|one| format!("{} {}", expression(&one.any_of), span(one.weight_ms)))).join(", ")
+        };
+        let spares = Change { field: field("spares"), from: from.spares.to_string(), to: to.spares.to_string() };
+        [Change { field: field("prefers"), from: prefers(from), to: prefers(to) }, spares]
+    });
+    let further = of_steps.chain([idle_slope]).filter(|change| change.from != change.to);
+    all(from).into_iter().filter(differs).map(change).chain(further).chain(late).collect()
+}
+
+/// The steps that both have, each with its queue.
+fn steps<'a>(from: &'a Policy, to: &'a Policy) -> impl Iterator<Item = (&'a Queue, &'a Step, &'a Step)> {
+    let of_queue =
+        |(queue, other): (&'a Queue, &'a Queue)| queue.steps.iter().zip(&other.steps).map(move |(from, to)| (queue, from, to));
+    from.queues.iter().zip(&to.queues).flat_map(of_queue)
+}
+
+/// A queue's table, with its steps. A queue without steps has one that asks for nothing.
+fn with_steps<'a>(document: &'a mut DocumentMut, queue: &Queue) -> Option<&'a mut dyn TableLike> {
+    let table = row(document.as_table_mut(), "queue", &queue.name)?;
+    if table.get("step").is_none() {
+        let mut only = Table::new();
+        only.insert("name", toml_edit::value(queue.steps[0].name.as_str()));
+        table.insert("step", Item::ArrayOfTables([only].into_iter().collect()));
+    }
+    Some(table)
+}
+
+/// Writes a step's `prefers` and `spares`. An expression that it already has keeps its wording.
+fn put_choice(step: &mut dyn TableLike, from: &Step, to: &Step) {
+    if from.spares != to.spares {
+        step.insert("spares", toml_edit::value(i64::from(to.spares)));
+    }
+    if from.prefers == to.prefers {
+        return;
+    }
+    let old = step.remove("prefers").unwrap_or_default();
+    let entries = to.prefers.iter().map(|one| {
+        let place = from.prefers.iter().position(|known| known.any_of == one.any_of);
+        let who =
+            place.and_then(|place| old.get(place)?.get("who")?.as_str()).map_or_else(|| expression(&one.any_of), str::to_owned);
+        toml_edit::InlineTable::from_iter([("who", who), ("weight", span(one.weight_ms))])
+    });
+    step.insert("prefers", toml_edit::value(toml_edit::Array::from_iter(entries)));
 }
 
 /// Puts a value where it stands, or behind the others and as far in as they are.
@@ -90,13 +138,7 @@ fn insert(table: &mut Table, key: &str, value: &str) {
 
 /// Writes a step for late contacts behind the queue's last one, which then ends. It inherits `relax` without naming it.
 fn add_late(document: &mut DocumentMut, queue: &Queue, before: &Step, late: &Step) -> Option<()> {
-    let table = row(document.as_table_mut(), "queue", &queue.name)?;
-    if table.get("step").is_none() {
-        // A queue without steps has one that asks for nothing.
-        let mut only = Table::new();
-        only.insert("name", toml_edit::value(before.name.as_str()));
-        table.insert("step", Item::ArrayOfTables([only].into_iter().collect()));
-    }
+    let table = with_steps(document, queue)?;
     let lasts = before.lasts.map_or_else(String::new, |lasts| span(lasts.0 as i64));
     match table.get_mut("step")? {
         Item::ArrayOfTables(steps) => {
@@ -141,6 +183,13 @@ pub fn rewrite_whole(file: &str, text: &str, tuned: &WholePolicy, comment: &[Str
             Some(value) => put(table, place.key, &value, knob),
             None => drop(table.remove(place.key)),
         }
+    }
+    if from.idle_slope_q16 != to.idle_slope_q16 {
+        document["idle_slope"] = toml_edit::value(to.idle_slope_q16 as f64 / ONE_Q16 as f64);
+    }
+    for (queue, from, to) in steps(from, to).filter(|(_, from, to)| (&from.prefers, from.spares) != (&to.prefers, to.spares)) {
+        let step = with_steps(&mut document, queue).and_then(|table| row(table, "step", &from.name));
+        put_choice(step.ok_or_else(|| RewriteError::NotFound { field: format!("queue \"{}\".step", queue.name) })?, from, to);
     }
     for (queue, before, late) in lates(from, to) {
         let not_found = || RewriteError::NotFound { field: format!("queue \"{}\".step", queue.name) };
@@ -229,7 +278,7 @@ fn written(knob: Knob, policy: &Policy) -> Option<String> {
 }
 
 /// A span in the largest unit that says it in whole numbers.
-fn span(ms: i64) -> String {
+pub(crate) fn span(ms: i64) -> String {
     let (sign, ms) = (if ms < 0 { "-" } else { "" }, ms.unsigned_abs());
     let units = [("d", 86_400_000), ("h", 3_600_000), ("min", 60_000), ("s", 1_000)];
     let unit = units.into_iter().find(|(_, length)| ms > 0 && ms % length == 0);

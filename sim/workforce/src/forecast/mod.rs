@@ -12,6 +12,7 @@ mod describe;
 mod doubts;
 mod events;
 mod holidays;
+mod levels;
 mod make;
 mod node;
 mod overrides;
@@ -42,6 +43,7 @@ pub(crate) fn operations() -> Vec<Operation> {
         view::operations(),
         accuracy::operations(),
         backtest::operations(),
+        levels::operations(),
         targets::operations(),
         staffing::operations(),
     ];

@@ -1,7 +1,7 @@
 //! A node's own history as an interval file, and as a call log.
 
 use super::shared::{Counts, Descriptions, describe_log, interval_file};
-use crate::centre::{AgentState, Centre};
+use crate::centre::{AgentState, Centre, Contact};
 use crate::error::{Error, Result};
 use crate::time::Day;
 use jiff::Timestamp;
@@ -56,9 +56,25 @@ fn series_name(queue: &str, channel: &str) -> String {
 
 /// The contacts and agent states of the days from `first` to before `end`, on the local clock, with the channel of each class.
 pub(super) fn call_log(centre: &dyn Centre, first: Day, end: Day, zone: &TimeZone) -> Result<(History, BTreeMap<String, Channel>)> {
+    let mut classes = BTreeSet::new();
+    let log = log_by(centre, first, end, zone, |contact, _| {
+        let name = contact.contained.is_none().then(|| series_name(&contact.queue, &contact.channel))?;
+        classes.insert((name.clone(), Channel::of(&contact.channel).unwrap_or(Channel::Chat)));
+        Some(name)
+    })?;
+    Ok((log, classes.into_iter().collect()))
+}
+
+/// The same with the contacts to which `class_of` gives a class. It is also told their local time.
+pub(super) fn log_by(
+    centre: &dyn Centre,
+    first: Day,
+    end: Day,
+    zone: &TimeZone,
+    mut class_of: impl FnMut(&Contact, At) -> Option<String>,
+) -> Result<History> {
     let local = |ms: i64| At(ms + 1_000 * i64::from(zone.to_offset(Timestamp::from_millisecond(ms).unwrap_or_default()).seconds()));
     let mut log = History::default();
-    let mut classes = BTreeSet::new();
     // A day at a time, because each reading is bounded.
     for day in (0..first.days_until(end)).map(|days| first.plus(days)) {
         let from_ms = day.start_ms(zone);
@@ -70,10 +86,8 @@ pub(super) fn call_log(centre: &dyn Centre, first: Day, end: Day, zone: &TimeZon
             log.available(agent, Service { from: local(period.from_ms), until: local(period.until_ms) });
         }
         for contact in contacts {
-            let name = series_name(&contact.queue, &contact.channel);
-            let Ok(class) = log.names().class(&name) else { continue };
-            classes.insert((name, Channel::of(&contact.channel).unwrap_or(Channel::Chat)));
             let asked = local(contact.entered_ms);
+            let Some(class) = class_of(&contact, asked).and_then(|name| log.names().class(&name).ok()) else { continue };
             let waited_ms = contact.waited_ms;
             let service =
                 |(_, handle_ms): &(_, u64)| Service { from: asked.later(waited_ms), until: asked.later(waited_ms + handle_ms) };
@@ -82,8 +96,8 @@ pub(super) fn call_log(centre: &dyn Centre, first: Day, end: Day, zone: &TimeZon
                 None => Ended::Abandoned { waited_ms },
             };
             let agent = contact.handled.map(|(person, _)| log.names().agent(&person.0)).transpose().map_err(Error::internal)?;
-            log.take(Observed { class, asked, ended, agent, customer: None, standing: Standing::Unknown });
+            log.take(Observed { class, asked, ended, agent, customer: Some(contact.customer), standing: Standing::Unknown });
         }
     }
-    Ok((log, classes.into_iter().collect()))
+    Ok(log)
 }

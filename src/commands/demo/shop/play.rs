@@ -531,7 +531,8 @@ impl Play {
             let text = self.fill(*line, talk);
             self.write(talk, &text);
             talk.line += 1;
-            talk.turn = self.plan(12, 42, conversation, Event::Turn);
+            let pace = talk.agent.and_then(|(seat, _)| team::scripted(seat)).map_or(100, team::Agent::pace);
+            talk.turn = self.plan(12 * pace / 100, 42 * pace / 100, conversation, Event::Turn);
             return;
         }
         let Some((seat, claim)) = talk.agent.filter(|(seat, _)| team::scripted(*seat).is_some()) else { return };

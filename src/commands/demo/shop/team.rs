@@ -76,6 +76,11 @@ pub(super) fn scripted(seat: SeatId) -> Option<&'static Agent> {
 }
 
 impl Agent {
+    /// Their time for a reply, in percent of the team's.
+    pub(super) const fn pace(&self) -> u64 {
+        [100, 60, 140][(self.seat.0 % 3) as usize]
+    }
+
     /// On an ordinary day, one agent of each skill works early and one late. Those for orders take turns by day, and cover the night.
     pub(super) fn duty(&self, day: u64, minute: u64) -> Duty {
         let works = self.skill != "backup" && (self.skill != "orders" || self.seat.0 / 2 % 3 == day % 3);

@@ -29,6 +29,7 @@
 mod after;
 mod faults;
 mod hours;
+mod levels;
 mod peak;
 mod queue;
 pub(super) mod route;
@@ -104,6 +105,8 @@ struct RawPolicy {
     peak_plan: Vec<peak::RawPlan>,
     #[serde(default)]
     desk: RawDesk,
+    #[serde(default)]
+    agent_levels: Option<levels::RawLevels>,
 }
 
 #[derive(Deserialize)]
@@ -169,7 +172,8 @@ pub fn parse_with_desk(file: &str, text: &str) -> Result<(WholePolicy, Desk), Fi
     let options = options(&raw, &mut faults);
     let queues: Declared<'_> = queue_names.iter().map(String::as_str).collect();
     let plans: Vec<PeakPlan> = raw.peak_plan.iter().map(|plan| peak::build(plan, &queues, &mut faults)).collect();
-    let policy = WholePolicy { options, peak_plans: plans, ..build(&raw, &mut faults) };
+    let agent_levels = raw.agent_levels.as_ref().map(|levels| levels::build(levels, &mut faults)).unwrap_or_default();
+    let policy = WholePolicy { options, peak_plans: plans, agent_levels, ..build(&raw, &mut faults) };
     let checked = if faults.found.is_empty() { policy.check() } else { Ok(()) };
     if let Err(PolicyFault { field, problem }) = checked {
         let offset = super::place::offset_of(text, &field);
