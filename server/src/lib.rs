@@ -92,6 +92,7 @@ pub use tidegate_channels::provider::Account;
 pub mod internal {
     pub use crate::backup::installation::{Installation, ShardPart, give_to_node, receive_part};
     pub use crate::backup::keys::{keep_departed_keys, keep_keys_from_before_growth, keys_from_before_growth};
+    pub use crate::backup::rebuild::rebuild_with_removals;
     pub use crate::backup::removals::{LaterRemovals, removals_in};
     pub use crate::backup::restore::restore_with_removals;
     pub use crate::backup::tenant::{SendRestore, restore_tenant};

@@ -105,6 +105,9 @@ pub enum Cluster {
     Rebuild {
         /// Data directory of the surviving node.
         data_dir: PathBuf,
+        /// A copy of the keys or a backup, whose erasures, opt-outs and removed users the survivor may have missed. Repeatable.
+        #[arg(long, value_name = "DIR")]
+        removals_from: Vec<PathBuf>,
     },
     /// Shut down the node at --at gracefully: hand over leadership, close connections, then exit.
     Drain {

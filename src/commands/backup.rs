@@ -17,7 +17,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use tidegate_server::backup::{Holds, Manifest, Part, Place, check_keys, check_replaceable, copy, free, is_empty, needed};
 use tidegate_server::internal::{
-    BackupBucket, Installation, LaterRemovals, ShardPart, give_to_node, removals_in, restore_with_removals,
+    BackupBucket, Installation, LaterRemovals, ShardPart, give_to_node, rebuild_with_removals, removals_in, restore_with_removals,
 };
 use tidegate_server::internal::{keep_departed_keys, keep_keys_from_before_growth, keys_from_before_growth};
 use tidegate_server::system::wall_ms;
@@ -221,7 +221,15 @@ fn unpack(args: &Restore, dir: &Path, lang: Lang) -> Result<Unpacked, Failure> {
     let is_standalone = parts[0].manifest.node.is_none();
     let before_growth = args.keys.as_deref().filter(|_| is_standalone).and_then(keys_from_before_growth);
     let keys = match &args.keys {
-        Some(_) if before_growth.is_some() => before_growth,
+        Some(_) if before_growth.is_some() => {
+            let warning = lang.say(
+                "warning: this backup is from before the growth into a cluster, so later backups need a new --keys directory. Later \
+                 erasures will not reach this one: name the new one with --removals-from whenever you restore with it",
+                "警告：该备份早于扩容为集群，因此之后的备份需要新的 --keys 目录。之后的抹除不会同步到本目录：用它恢复时，请用 --removals-from 指定新目录",
+            );
+            eprintln!("{warning}");
+            before_growth
+        }
         Some(keys) => {
             let part = installation::choose(keys, shard.as_ref().map(|part| part.shard).or(args.shard), None, lang)?;
             Some(part.map_or_else(|| keys.clone(), |part| keys.join(part.name())))
@@ -233,14 +241,12 @@ fn unpack(args: &Restore, dir: &Path, lang: Lang) -> Result<Unpacked, Failure> {
         if part.manifest.holds != Holds::Keys {
             return Err(Failure::Input(anyhow!("{} is not a key directory written by `backup --keys`", keys.display())));
         }
+        warn_of_old_keys(&parts[0].manifest, &part.manifest, lang);
         parts.push(part);
     }
     // Those of all shards: a tenant's removals move with it.
     let mut later = Vec::from_iter(args.keys.iter().flat_map(|keys| parts_of(keys)).filter_map(|part| removals_in(&part)));
-    for copy in &Vec::from_iter(args.removals_from.iter().flat_map(|copy| parts_of(copy))) {
-        let problem = lang.say("is no backup or data directory of release 0.4 or later", "不是 0.4 或更高版本的备份或数据目录");
-        later.push(removals_in(copy).ok_or_else(|| Failure::Input(anyhow!("{} {problem}", copy.display())))?);
-    }
+    later.extend(files_of_removals(&args.removals_from, lang)?);
     let bytes = parts.iter().map(Part::room).sum::<u64>();
     let above = dir.ancestors().skip(1).find(|above| above.is_dir()).unwrap_or(Path::new("."));
     let free = free(if dir.is_dir() { dir } else { above })?;
@@ -304,15 +310,52 @@ pub fn put_back(args: &Restore, environment: &tidegate_server::config::Environme
         );
         heard(writeln!(out, "{hint}"))?;
     }
-    if unpacked.later.is_some() {
-        heard(match lang {
-            Lang::En => {
-                writeln!(out, "later opt-outs kept: {opt_outs}; erasures and removals to repeat at the first start: {removals}")
-            }
-            Lang::Zh => writeln!(out, "备份之后的变更：已保留 {opt_outs} 条退订，首次启动时将重新执行 {removals} 次抹除和移除"),
-        })?;
-    }
+    unpacked.later.map_or(Ok(()), |later| print_removals(later, lang))?;
     warn_of_erasures(&unpacked, lang)
+}
+
+/// `tidegate cluster rebuild`.
+pub(super) fn rebuild(dir: &Path, copies: &[PathBuf], lang: Lang) -> Result<(), Failure> {
+    let later = files_of_removals(copies, lang)?;
+    let taken = rebuild_with_removals(dir, &later, tidegate_server::cluster::entropy()?).map_err(Failure::Input)?;
+    if !later.is_empty() {
+        return print_removals(taken, lang);
+    }
+    let warning = lang.say(
+        "warning: erasures, opt-outs and removed users that this node missed are undone. To keep them, run this again with \
+         --removals-from and the copy of the keys or the latest backup",
+        "警告：该节点缺少的抹除、退订和用户移除将失效。如需保留，请加上 --removals-from 并指定密钥副本或最新的备份，再运行一次",
+    );
+    eprintln!("{warning}");
+    Ok(())
+}
+
+fn files_of_removals(copies: &[PathBuf], lang: Lang) -> Result<Vec<PathBuf>, Failure> {
+    let problem = lang.say("is no backup or data directory of release 0.4 or later", "不是 0.4 或更高版本的备份或数据目录");
+    let parts = copies.iter().flat_map(|copy| parts_of(copy));
+    parts.map(|part| removals_in(&part).ok_or_else(|| Failure::Input(anyhow!("{} {problem}", part.display())))).collect()
+}
+
+fn print_removals(LaterRemovals { removals, opt_outs }: LaterRemovals, lang: Lang) -> Result<(), Failure> {
+    let mut out = std::io::stdout();
+    heard(match lang {
+        Lang::En => {
+            writeln!(out, "later opt-outs kept: {opt_outs}; erasures and removals to repeat at the first start: {removals}")
+        }
+        Lang::Zh => writeln!(out, "备份之后的变更：已保留 {opt_outs} 条退订，首次启动时将重新执行 {removals} 次抹除和移除"),
+    })
+}
+
+/// A run of `backup --keys` copies the keys last, so older ones are those of an earlier run.
+fn warn_of_old_keys(data: &Manifest, keys: &Manifest, lang: Lang) {
+    if keys.began_ms >= data.began_ms {
+        return;
+    }
+    let since = moment(keys.began_ms);
+    match lang {
+        Lang::En => eprintln!("warning: these keys are older than the backup: conversations begun after {since} cannot be read"),
+        Lang::Zh => eprintln!("警告：这些密钥比备份更旧：{since} 之后开始的会话将无法读取"),
+    }
 }
 
 fn warn_of_erasures(unpacked: &Unpacked, lang: Lang) -> Result<(), Failure> {

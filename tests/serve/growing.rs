@@ -21,7 +21,7 @@ pub(super) fn texts(stand: &Stand, at: &str, conversation: &str) -> Vec<String> 
     items.iter().filter_map(text).collect()
 }
 
-fn erase(stand: &Stand, at: &str, conversation: &str) {
+pub(super) fn erase(stand: &Stand, at: &str, conversation: &str) {
     stand.post(at, &format!("/v1/tenants/1/conversations/{conversation}/leave"), &json!({}));
     stand.post(at, &format!("/v1/tenants/1/conversations/{conversation}/erase"), &json!({}));
 }
@@ -141,7 +141,7 @@ fn the_copy_of_the_keys_outlives_the_growth_and_later_erasures_reach_the_single_
         stand.kill(&node);
         std::fs::remove_dir_all(stand.path(&node)).expect("removed");
     }
-    stand.run("restore @whole @s1a --keys @whole-keys").ends(0, &[]);
+    stand.run("restore @whole @s1a --keys @whole-keys").ends(0, &["a new --keys directory"]);
     stand.start_missing();
     stand.until("the kept message", || texts(&stand, "s1b", &kept) == ["mei"]);
     assert_eq!(texts(&stand, "s1b", &erased_after), ["erased"]);

@@ -1,6 +1,6 @@
 //! A backup of the whole installation, and the restore of one tenant from it.
 
-use super::growing::{texts, write};
+use super::growing::{erase, texts, write};
 use super::restored::until_stored;
 use super::shards::stand::{Plan, Stand};
 use crate::support::postgres::Postgres;
@@ -33,6 +33,12 @@ fn a_backup_has_what_a_stopped_node_lacks_and_restores_on_that_node() {
     // Its snapshot has the places of that message in its own log.
     assert!(stand.take("s1c").terminate().0.success());
     stand.restart("s1c");
+    // Whichever node the backup is taken from then has two snapshots.
+    for node in ["s1b", "s1b", "s1c"] {
+        write(&stand, "s1a", "li", "between snapshots");
+        assert!(stand.take(node).terminate().0.success());
+        stand.restart(node);
+    }
     stand.kill("s1a");
     let stopped_ms = tidegate_server::system::wall_ms();
     let later = write(&stand, &stand.leader(1), "bo", "two");
@@ -56,6 +62,38 @@ fn a_backup_has_what_a_stopped_node_lacks_and_restores_on_that_node() {
     for node in stand.names() {
         stand.until(&format!("{node} to have the first message"), || texts(&stand, &node, &first) == ["one"]);
     }
+}
+
+#[test]
+fn a_restore_warns_of_keys_that_are_older_than_the_backup() {
+    let stand = Stand::start(Plan::of(&[1], 0));
+    write(&stand, "s1a", "mei", "one");
+    run_at(&stand, "s1a", "backup @monday --keys @old-keys").ends(0, &[]);
+    write(&stand, "s1a", "bo", "two");
+    run_at(&stand, "s1a", "backup @tuesday --keys @keys").ends(0, &[]);
+    stand.run("restore @tuesday @first --keys @old-keys").ends(0, &["keys are older than the backup"]);
+    assert_eq!(stand.run("restore @tuesday @second --keys @keys").ends(0, &[]).err, "");
+}
+
+#[test]
+fn a_rebuild_keeps_the_removals_that_its_survivor_missed() {
+    let mut stand = Stand::start(Plan::of(&[3], 0));
+    let conversation = write(&stand, "s1c", "mei", "one");
+    stand.ok("s1c", "PUT", "/v1/users/gone", &json!({ "role": "admin" }));
+    run_at(&stand, "s1c", "backup @night").ends(0, &[]);
+    stand.until("the message", || texts(&stand, "s1c", &conversation) == ["one"]);
+    stand.kill("s1c");
+    let leader = stand.leader(1);
+    erase(&stand, &leader, &conversation);
+    stand.ok(&leader, "DELETE", "/v1/users/gone", &Value::Null);
+    run_at(&stand, &leader, "backup --keys @keys").ends(0, &[]);
+    ["s1a", "s1b"].iter().for_each(|node| lose(&mut stand, node));
+
+    stand.run("cluster rebuild @s1c").ends(0, &["--removals-from"]);
+    stand.run("cluster rebuild @s1c --removals-from @keys").ends(0, &[]);
+    stand.start_missing();
+    stand.until("the erasure", || texts(&stand, "s1a", &conversation) == ["erased"]);
+    stand.until("the removal", || !stand.get("s1a", "/v1/users").to_string().contains("\"gone\""));
 }
 
 #[test]

@@ -159,10 +159,15 @@ pub fn give_to_node(dir: &Path, owner: NodeId, heir: NodeId, entropy: u64) -> an
     let (name, log) = log_of(dir);
     for log in of_each_cell(dir, name) {
         let store = SnapshotStore::new(RealDisk::open(&dir.join(log))?);
+        let mut removed = Vec::new();
         for id in store.list()?.into_iter().filter(|id| id.name == SNAPSHOT_NAME) {
-            let (info, mut bytes) = store.load(&id)?;
-            set_author(&mut bytes, Some((owner, heir)));
+            removed.push((store.load(&id)?, id.clone()));
             store.remove(&id)?;
+        }
+        // The store takes only a snapshot that is newer than all that it has.
+        removed.sort_by_key(|(_, id)| id.sequence);
+        for ((info, mut bytes), id) in removed {
+            set_author(&mut bytes, Some((owner, heir)));
             store.write(id, info.position, [bytes])?;
         }
     }

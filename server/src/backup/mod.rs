@@ -16,7 +16,7 @@ mod manifest;
 mod online;
 mod paged;
 mod place;
-mod rebuild;
+pub(crate) mod rebuild;
 pub(crate) mod removals;
 pub(crate) mod restore;
 mod staging;

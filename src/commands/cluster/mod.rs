@@ -62,8 +62,8 @@ pub fn run(command: &Cluster, environment: &Environment, lang: Lang) -> Result<(
                 say(&format!("{} {} {cell}", at.at, lang.say("leads cell", "现为主节点，单元")))
             }
         }
-        Cluster::Rebuild { data_dir } => {
-            tidegate_server::backup::rebuild(data_dir, tidegate_server::cluster::entropy()?).map_err(Failure::Input)?;
+        Cluster::Rebuild { data_dir, removals_from } => {
+            super::backup::rebuild(data_dir, removals_from, lang)?;
             say(lang.say(
                 "this node is now the only voter; start it, and start the other nodes with empty data directories. With a PostgreSQL \
                  history, run `tidegate history rewind` first",

@@ -251,6 +251,7 @@ tidegate-cluster-rebalance = 根据各租户最近十分钟的会话量，建议
     .apply = 逐个执行这些迁移
 tidegate-cluster-rebuild = 多数节点永久丢失数据后，用一个已停止节点的数据重建集群
     .data-dir = 幸存节点的数据目录
+    .removals-from = 密钥副本或备份；其中的抹除、退订和用户移除可能是幸存节点所缺少的。可重复
 tidegate-cluster-drain = 平滑下线 --at 指定的节点：先移交主节点，再关闭连接，最后退出
 
 tidegate-backup = 备份整个部署或一个节点的数据目录，节点无需停止
