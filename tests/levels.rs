@@ -133,8 +133,8 @@ fn the_command_finds_two_teams_and_writes_their_levels_into_a_policy() {
     let text = std::fs::read_to_string(&written).expect("a policy");
     let table: toml_edit::DocumentMut = text.parse().expect("TOML");
     for (queue, seat) in (0..2).flat_map(|queue| (1..=AGENTS).map(move |seat| (queue, seat))) {
-        let level = table["agent_levels"]["queue"][QUEUES[queue]][&*seat.to_string()].as_integer().expect("a level");
-        assert_eq!(level > 0, two_teams(seat, queue).0 < 180.0, "{text}");
+        let level = table["agent_levels"]["queue"][QUEUES[queue]].get(seat.to_string()).and_then(toml_edit::Item::as_integer);
+        assert_eq!(level.is_some_and(|level| level < 0), two_teams(seat, queue).0 > 180.0, "{text}");
     }
     assert!(text.starts_with(policy), "{text}");
 }
@@ -149,8 +149,8 @@ fn tuning_sends_each_queue_to_the_team_that_is_faster_at_it() {
         ["tune", scenario, "-o", &tuned, "--weigh", "abandonment=1", "--looks", "30", "--reps", "10", "--finals", "60", "--json"];
     let found: Value = serde_json::from_str(&tidegate(words).ends(0, &[]).out).expect("JSON");
     let policies = found["finals"]["policies"].as_array().expect("policies");
-    let lost = policies.iter().find(|policy| policy["name"] == "tuned").expect("a tuned policy")["figures"]["abandonment"]["mean"]
-        .as_f64();
+    let lost =
+        policies.iter().find(|policy| policy["name"] == "tuned").expect("a tuned policy")["all"]["abandonment"]["mean"].as_f64();
     assert!(lost.is_some_and(|lost| lost <= 0.065), "{found}");
     assert!((found["bound"]["occupancy"].as_f64().expect("a bound") - 0.8).abs() < 0.02, "{}", found["bound"]);
     assert!(std::fs::read_to_string(tuned).expect("a policy").contains("prefers = [{ who = "));

@@ -762,6 +762,7 @@ why-where = 在 { $queue } 等待了 { $waited }，步骤“{ $step }”，客�
 why-overdue = 该会话已超时，优先于任何得分。
 why-scored = { $name } 得分 { $score }，已空闲 { $idle }。
 why-scored-by = { $name } 得分 { $score }（{ $detail }），已空闲 { $idle }。
+why-level = 其在该技能组的等级为 { $level }。
 why-unable = { $name } 不符合条件：{ $reasons }。
 why-if = 若{ $changes }，则会被选中。
 why-others = 另有 { $n } 位坐席未列出。

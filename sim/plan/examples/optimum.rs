@@ -9,7 +9,6 @@ use tidegate_core::policy::WholePolicy;
 use tidegate_plan::merit::Goal;
 use tidegate_plan::tune::{Tuning, tune_whole};
 use tidegate_sim::floor::Setup;
-use tidegate_sim::kernel::sample::Uniform;
 use tidegate_sim::kernel::{Purpose, Streams};
 use tidegate_sim::run::Alone;
 use tidegate_sim::scenario::{WholeScenario, parse};

@@ -205,15 +205,15 @@ impl<'a> Estimates<'a> {
         pairs().map(|(agent, queue, one)| ((agent, queue), (1.0 / one.efficiency() / means[queue]).clamp(0.1, 10.0))).collect()
     }
 
-    /// Levels by queue and agent, in which `overall_share` of an agent's strength in all queues counts.
-    pub(super) fn levels(&self, overall_share: f64) -> BTreeMap<String, BTreeMap<String, i8>> {
+    /// Levels up to `highest` by queue and agent, in which `overall_share` of an agent's strength in all queues counts.
+    pub(super) fn levels(&self, overall_share: f64, highest: i8) -> BTreeMap<String, BTreeMap<String, i8>> {
         let mut levels: BTreeMap<String, BTreeMap<String, i8>> = BTreeMap::new();
         for (agent, own) in &self.agents {
             let contacts: f64 = own.values().map(|one| one.contacts).sum();
             let overall = own.values().map(|one| one.contacts * libm::log(one.efficiency())).sum::<f64>() / contacts;
             for (queue, one) in own {
                 let steps = (libm::log(one.efficiency()) - (1.0 - overall_share) * overall) / LEVEL_STEP;
-                let level = (steps.round() as i8).clamp(-LEVEL_MAX, if one.is_suspect() { 0 } else { LEVEL_MAX });
+                let level = (steps.round() as i8).clamp(-LEVEL_MAX, if one.is_suspect() { 0 } else { highest });
                 if level != 0 {
                     levels.entry((*queue).to_owned()).or_default().insert((*agent).to_owned(), level);
                 }

@@ -14,8 +14,9 @@ use estimate::Estimates;
 use evaluate::Simulator;
 use outcomes::{Handled, Outcome};
 use serde::Serialize;
-use std::collections::BTreeMap;
-use tidegate_core::internal::{AgentLevels, LevelledAgent};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+use tidegate_core::internal::{AgentLevels, LEVEL_MAX, LevelledAgent};
 use tidegate_core::policy::{FileFaults, WholePolicy};
 use tidegate_model::Millis;
 use tidegate_sim::calibrate::{At, History};
@@ -27,8 +28,8 @@ const DAYS_MIN: [usize; 2] = [6, 3];
 const OVERALL_SHARES: [f64; 3] = [0.0, 0.5, 1.0];
 /// The weights of a level that are tried, in acceptable waits.
 const WEIGHTS: [f64; 2] = [0.75, 3.0];
-/// An agent without levels must keep so much of their work.
-const NEW_AGENT_SHARE_MIN: f64 = 0.8;
+/// The work of an agent without levels, over their work without the proposal, must be in this range.
+const NEW_AGENT_SHARE: RangeInclusive<f64> = 0.8..=1.25;
 /// An AI agent goes first only after so many contacts, and if it surely resolves this share.
 const AI_CONTACTS_MIN: u64 = 30;
 const AI_RESOLUTION_MIN: f64 = 0.2;
@@ -211,7 +212,7 @@ impl Levels {
 impl Evaluation {
     fn is_even_enough(&self, options: &Options) -> bool {
         let [before, after] = self.occupancy.map(|[low, high]| high - low);
-        after - before <= options.widening_max && self.new_agent_share >= NEW_AGENT_SHARE_MIN
+        after - before <= options.widening_max && NEW_AGENT_SHARE.contains(&self.new_agent_share)
     }
 }
 
@@ -247,7 +248,9 @@ pub fn propose(log: &History, ai: &[AiContact], options: &Options, crew: &dyn Cr
     if !candidates.is_empty() {
         let simulator = Simulator::new(log, learned, options, crew)?;
         let tried = candidates.iter().zip(simulator.try_out(learned, &estimates, &candidates)?);
-        let best = tried.filter(|(_, found)| found.is_even_enough(options)).max_by(|a, b| a.1.gain.total_cmp(&b.1.gain));
+        // If all are too uneven, the evaluation of one shows by how much.
+        let merit = |found: &Evaluation| found.gain + f64::from(found.is_even_enough(options));
+        let best = tried.max_by(|a, b| merit(&a.1).total_cmp(&merit(&b.1)));
         proposal.evaluation = best.as_ref().map(|(levels, _)| simulator.evaluate(later, &people, levels)).transpose()?;
         proposal.verdict = match proposal.evaluation.as_ref().filter(|found| found.is_even_enough(options)) {
             Some(found) if found.gain_ci95[0] > 0.0 => Verdict::Recommended,
@@ -261,8 +264,9 @@ pub fn propose(log: &History, ai: &[AiContact], options: &Options, crew: &dyn Cr
 }
 
 fn candidates(estimates: &Estimates<'_>, within_s: f64) -> Vec<Levels> {
-    let mut tables = OVERALL_SHARES.map(|share| estimates.levels(share)).to_vec();
-    tables.dedup();
+    // With no level above zero, a new agent is among every queue's first choices, and so is not left idle.
+    let tables = OVERALL_SHARES.iter().flat_map(|share| [0, LEVEL_MAX].map(|highest| estimates.levels(*share, highest)));
+    let mut tables: BTreeSet<_> = tables.collect();
     tables.retain(|table| !table.is_empty());
     let weights = WEIGHTS.map(|waits| Millis(1_000 * (waits * within_s).round().clamp(1.0, 3_600.0) as u64));
     tables.iter().flat_map(|table| weights.map(|weight| Levels { weight, queues: table.clone() })).collect()
