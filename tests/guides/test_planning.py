@@ -116,7 +116,7 @@ def test_pages_of_transcripts(reader):
     reader.checked_by(TRANSCRIPTS_ONLY[reader.page], "console")
 
 
-@follows("guides/planning/bands", "reference/scenarios/published")
+@follows("reference/scenarios/published")
 def test_pages_that_name_rust_tests(reader):
     check_cargo_test(reader)
 
@@ -298,6 +298,7 @@ def test_report(reader):
     reader.run("tidegate example")
     for name in ["mmc.toml", "mmcab.toml", "three-tiers.toml"]:
         assert (reader.home / name).read_text() == (manual.ROOT / "examples/scenarios" / name).read_text()
+    check_cargo_test(reader)
     reader.checked_by("tests/report.rs", "console")
 
 
