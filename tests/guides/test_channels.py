@@ -35,6 +35,7 @@ PROVIDERS = {
     "weibo": "m.api.weibo.com",
     "whatsapp": "graph.facebook.com",
 }
+ON_PROVIDERS_PAGE = [name for name in PROVIDERS if name != "twilio"]
 # One response that every profile, and OAuth, reads as a success. The mail server takes its password as an access token too.
 SUCCESS = {
     **dict.fromkeys(["access_token", "accessToken", "tenant_access_token"], "PASSWORD"),
@@ -372,9 +373,8 @@ def callback(profile):
             return meta("whatsapp_business_account", {"changes": [{"field": "messages", "value": value}]})
 
 
-@pytest.mark.page(*(f"guides/channels/{name}" for name in PROVIDERS))
-def test_provider(reader, provider):
-    table = reader.take().replace("…", "42")
+def chat_through_provider(reader, provider, table):
+    table = table.replace("…", "42")
     [account] = tomllib.loads(table)["tenant"]["channel"]
     requested = provider(PROVIDERS[account["profile"]])
     install(reader, AGENT + table)
@@ -386,6 +386,18 @@ def test_provider(reader, provider):
     node.answer()
     requested(ANSWER)
     eventually(lambda: node.api("GET", "/v1/status")["accounts"][0]["replies"]["sent"] == 1)
+
+
+@pytest.mark.page("guides/channels/providers")
+@pytest.mark.parametrize("profile", ON_PROVIDERS_PAGE)
+def test_provider(reader, provider, profile):
+    tables = {name: reader.take(f'profile = "{name}"') for name in ON_PROVIDERS_PAGE}
+    chat_through_provider(reader, provider, tables[profile])
+
+
+@pytest.mark.page("guides/channels/twilio")
+def test_twilio(reader, provider):
+    chat_through_provider(reader, provider, reader.take())
 
 
 @pytest.mark.page("guides/channels/webhooks")
@@ -408,6 +420,7 @@ def test_own_profile(reader, provider):
 
 
 WECHAT_KEY = "A" * 43
+SIMULATORS = {"api.weixin.qq.com": 8090, "qyapi.weixin.qq.com": 8091}
 
 
 def chat_through_simulator(node, port):
@@ -417,8 +430,8 @@ def chat_through_simulator(node, port):
 
 
 def start_simulator(reader, host, name, options):
-    start_nginx(reader, {host: "proxy_pass http://127.0.0.1:8090;"})
     reader.sh("cat *.secret *.keys >~/secrets")
+    options += f" --listen 127.0.0.1:{SIMULATORS[host]}"
     reader.sh(f"tidegate wechat-sim --secrets ~/secrets --callback http://127.0.0.1:8080/v1/callbacks/{name} {options} &")
     reader.until(f"curl --cacert ~/certificate.pem https://{host}/sim/report")
 
@@ -431,6 +444,7 @@ def test_wechat(reader):
     assert len(node.api("GET", "contacts")["contacts"]) == 1 + 10
     node.stop()
 
+    start_nginx(reader, {host: f"proxy_pass http://127.0.0.1:{port};" for host, port in SIMULATORS.items()})
     table = reader.take("[[tenant.wechat]]")
     install(reader, AGENT + table)
     reader.sh(reader.take("umask").replace("ENCODING-AES-KEY", WECHAT_KEY))
@@ -443,14 +457,13 @@ def test_wechat(reader):
     node = serve(reader)
     node.api("PUT", "resources/wechat/service", reader.take("settings").replace("ENCODING-AES-KEY", WECHAT_KEY))
     node.passes_test("wechat/service")
+    node.stop()
 
-
-@pytest.mark.page("guides/channels/wecom")
-def test_wecom(reader):
-    install(reader, AGENT + reader.take())
+    reader.sh("mkdir ~/wecom; cd ~/wecom")
+    install(reader, AGENT + reader.take("[[tenant.wecom]]"))
     reader.sh(f"echo SECRET >wecom.secret; echo TOKEN {WECHAT_KEY} >wecom.keys")
     start_simulator(reader, "qyapi.weixin.qq.com", "kefu", "--kind kefu --id ww1234567890abcdef --open-kfid wkAJ2GCAAA...")
-    chat_through_simulator(serve(reader), 8090)
+    chat_through_simulator(serve(reader), 8091)
 
 
 # The widget
