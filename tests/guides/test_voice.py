@@ -189,8 +189,11 @@ class Centre:
     def install(self, carrier=True):
         self.sh(block(VOICE, "tidegate init"))
         if carrier:
-            self.add_keys(block(VOICE, "callback_key"))
-            self.append(block(VOICE, "sip.example.net"))
+            self.add_carrier()
+
+    def add_carrier(self):
+        self.add_keys(block(VOICE, "callback_key"))
+        self.append(block(VOICE, "sip.example.net"))
 
     def start(self, script=None):
         self.sh("tidegate config check tidegate.toml")
@@ -237,7 +240,7 @@ class Centre:
         return until(lambda: self.api("calls")["calls"])[0]
 
     def add_phone(self):
-        self.append(block(f"{VOICE}-agents", "sip:lin"))
+        self.append(block(f"{VOICE}-phones", "sip:lin"))
         return self.peer("192.0.2.21")
 
     def add_audio_files(self):
@@ -338,7 +341,13 @@ def test_first_call(reader, centre, answered):
 
 
 @pytest.mark.page(f"{VOICE}-phones")
-def test_phone_registers_and_answers(reader, centre):
+def test_phones(reader, centre):
+    phone_registers_and_answers(reader, centre)
+    reader.sh("kill $PID; wait $PID")
+    transfer_to_an_extension(reader, centre)
+
+
+def phone_registers_and_answers(reader, centre):
     centre.install(carrier=False)
     centre.start()
     reader.sh(block(VOICE, "mkdir caller"))
@@ -357,6 +366,21 @@ def test_phone_registers_and_answers(reader, centre):
     assert centre.record()["agent_name"] == "Lin"
 
 
+def transfer_to_an_extension(reader, centre):
+    reader.sh("rm -r data node.out")
+    centre.replace(r"^\[\[tenant.voice.phone\]\]\n(.+\n)*", reader.take("sip:lin"))
+    centre.add_carrier()
+    centre.add_keys(reader.take("extensions"))
+    phone = centre.peer("192.0.2.21")
+    centre.start()
+    centre.go_ready()
+    centre.peer().call()
+    phone.answer("lin")
+    conversation = centre.claim()["conversation"]
+    assert phone.request("REFER", headers=[f"Refer-To: <sip:700@{NODE_HOST}>"]).startswith("SIP/2.0 202")
+    assert centre.waiting_in("billing")["conversation"] == conversation
+
+
 @pytest.mark.page(f"{VOICE}-trunks")
 def test_trunks(reader, centre):
     centre.install(carrier=False)
@@ -373,7 +397,7 @@ def test_trunks(reader, centre):
     assert centre.record()["from"] == "+442079460000"
 
 
-@pytest.mark.page(f"{VOICE}-audio")
+@pytest.mark.page(f"{VOICE}-sip")
 def test_audio(reader, centre):
     centre.install(carrier=False)
     centre.append(reader.take())
@@ -433,20 +457,6 @@ def test_menus(reader, centre):
     carrier.answer("+15550199")
 
 
-@pytest.mark.page(f"{VOICE}-transfers")
-def test_transfer_to_an_extension(reader, centre):
-    centre.install()
-    centre.add_keys(reader.take())
-    phone = centre.add_phone()
-    centre.start()
-    centre.go_ready()
-    centre.peer().call()
-    phone.answer("lin")
-    conversation = centre.claim()["conversation"]
-    assert phone.request("REFER", headers=[f"Refer-To: <sip:700@{NODE_HOST}>"]).startswith("SIP/2.0 202")
-    assert centre.waiting_in("billing")["conversation"] == conversation
-
-
 @pytest.mark.page(f"{VOICE}-agents")
 def test_phone_relay_and_supervisor(reader, centre):
     centre.install()
@@ -455,8 +465,8 @@ def test_phone_relay_and_supervisor(reader, centre):
     secret = centre.read("turn.secret").strip()
     reader.append("/etc/turnserver.conf", reader.take("realm=").replace("THE_FIRST_LINE_OF_TURN_SECRET", secret))
     reader.sh("turnserver -l stdout >turn.out &")
-    centre.append(reader.take("voice.phone"), reader.take("voice.ice"), '[[tenant.agent]]\nseat = 7\nname = "Supervisor"')
-    phone = centre.peer("192.0.2.21")
+    phone = centre.add_phone()
+    centre.append(reader.take("voice.ice"), '[[tenant.agent]]\nseat = 7\nname = "Supervisor"')
     centre.start()
     centre.go_ready()
     centre.peer().call()
