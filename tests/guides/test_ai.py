@@ -144,35 +144,38 @@ def install_ai_agent(reader, blocks=None):
     return serve(reader), tomllib.loads(blocks[0])["entry"][0]
 
 
+def replay_on_node(reader, api, entry):
+    chat = Chat()
+    chat.ask(entry["questions"][0], entry["answer"])
+    chat.send("leave")
+    eventually(lambda: api("history")["contacts"] and not api("contacts")["contacts"])
+    reader.append("new-faq.toml", reader.sh("cat faq.toml").replace(entry["answer"], "Within a week."))
+    assert "Within a week." in reader.run("--at")
+
+
+def replay_from_files(reader):
+    assert "Within a week." in reader.run("--log data")
+    reader.append("labelled.csv", reader.take("question,expected"))
+    result = json.loads(reader.run("--questions"))
+    assert result["accuracy"]["after"] == {"right": 1, "wrong": 0}
+    assert (result["totals"]["changed"], result["totals"]["same"]) == (1, 1)
+
+
 @pytest.mark.page("guides/answers")
 def test_answers(reader):
     api, entry = install_ai_agent(reader, [reader.take(table) for table in ["[[entry]]", "[[queue]]", "[[tenant.ai]]"]])
     reader.run("answers check")
+    replay_on_node(reader, api, entry)
     chat = Chat()
     chat.ask(entry["questions"][0], entry["answer"])
     chat.send("messages", text="agent")
     eventually(lambda: api("contacts")["contacts"][0]["queue"] == "support")
     reader.run("resources/ai/helper")
     assert entry["answer"] in json.dumps(api("resources/ai/helper/files"), ensure_ascii=False)
+    reader.sh("kill $PID; wait $PID")
+    replay_from_files(reader)
     assert all("/var/lib/tidegate" in block.text for block in reader.unused)
     reader.checked_by("tests/serve/answers.rs", "console")
-
-
-@pytest.mark.page("guides/ai-replay")
-def test_replay(reader):
-    api, entry = install_ai_agent(reader)
-    chat = Chat()
-    chat.ask(entry["questions"][0], entry["answer"])
-    chat.send("leave")
-    eventually(lambda: api("history")["contacts"])
-    reader.append("new-faq.toml", reader.sh("cat faq.toml").replace(entry["answer"], "Within a week."))
-    assert "Within a week." in reader.run("--at")
-    reader.sh("kill $PID; wait $PID")
-    assert "Within a week." in reader.run("--log")
-    reader.append("labelled.csv", reader.take("question,expected"))
-    result = json.loads(reader.run("--questions"))
-    assert result["accuracy"]["after"] == {"right": 1, "wrong": 0}
-    assert (result["totals"]["changed"], result["totals"]["same"]) == (1, 1)
 
 
 @pytest.mark.page("guides/forms")
