@@ -113,18 +113,6 @@ def test_tasks(reader):
     reader.until(f"{request('history?reference=order-4711')} | grep cancelled")
 
 
-@pytest.mark.page("guides/resources")
-def test_resources(reader):
-    install(reader)
-    [offer] = responses(reader.run("api()"))[-1]["offers"]
-    assert offer["queue"] == "billing"
-    reader.run("pause-reasons")
-    assert get(reader, "policy/pause-reasons/lunch", 7)["zh"] == "午餐"
-    assert get(reader, "policy/surveys", 7)["items"] == []
-    task = send(reader, "contacts", tenant=7, account=1, attributes={"type": "refund"})
-    assert get(reader, f"contacts/{task['contact']}", 7)["queue"] == "billing"
-
-
 def mock_imap(line):
     tag, verb = line.split()[:2]
     data = {
@@ -161,8 +149,8 @@ def mail_server(home, port, greeting, answer):
             server.shutdown()
 
 
-@pytest.mark.page("guides/tenant-resources")
-def test_tenant_resources(reader):
+@pytest.mark.page("guides/resources")
+def test_resources(reader):
     reader.sh("""
         tidegate init .
         ip address add 10.20.0.1/32 dev lo
@@ -174,7 +162,13 @@ def test_tenant_resources(reader):
     config = reader.home / "tidegate.toml"
     config.write_text(re.sub(r"(?s)\[resources\].*(?=\[\[admin\]\])", reader.take("[resources]"), config.read_text()))
     start(reader)
-    reader.follow("guides/resources", "api()")
+    [offer] = responses(reader.run("api()"))[-1]["offers"]
+    assert offer["queue"] == "billing"
+    reader.run("pause-reasons")
+    assert get(reader, "policy/pause-reasons/lunch", 7)["zh"] == "午餐"
+    assert get(reader, "policy/surveys", 7)["items"] == []
+    task = send(reader, "contacts", tenant=7, account=1, attributes={"type": "refund"})
+    assert get(reader, f"contacts/{task['contact']}", 7)["queue"] == "billing"
     with mail_server(reader.home, 993, "* OK hi", mock_imap) as imap, mail_server(reader.home, 465, "220 hi", mock_smtp) as smtp:
         _, tested, saved = responses(reader.run("MAILBOX="))
     assert tested["ok"], tested
@@ -192,9 +186,7 @@ def signed_identity(secret, **claims):
     return (signed + b"." + encode(hmac.digest(secret, signed, "sha256"))).decode()
 
 
-@pytest.mark.page("guides/customers")
-def test_customers(reader):
-    install(reader)
+def follow_verified_identities(reader):
     reader.run("api()")
     other = f"conversations/{send(reader, 'conversations', account=2, customer='other')['conversation']}/identities"
     send(reader, other, by="phone", value="+8613800138000")
@@ -222,6 +214,7 @@ def test_customer_directory(reader):
         owners.append(get(reader, "customers/user-2")["id"])
     before, merged, undone = owners
     assert merged == saved["id"] != before == undone
+    follow_verified_identities(reader)
 
 
 @pytest.mark.page("guides/conversations")
