@@ -34,8 +34,8 @@ fn a_backup_has_what_a_stopped_node_lacks_and_restores_on_that_node() {
     assert!(stand.take("s1c").terminate().0.success());
     stand.restart("s1c");
     // Whichever node the backup is taken from then has two snapshots.
-    for node in ["s1b", "s1b", "s1c"] {
-        write(&stand, "s1a", "li", "between snapshots");
+    for (node, customer) in [("s1b", "li"), ("s1b", "yan"), ("s1c", "wei")] {
+        write(&stand, "s1a", customer, "between snapshots");
         assert!(stand.take(node).terminate().0.success());
         stand.restart(node);
     }

@@ -151,8 +151,8 @@ pub(crate) fn token_epoch(documents: &Arc<Documents>) -> Arc<dyn Fn() -> u64 + S
 
 /// The contact ids that a tenant skips when data of one time is started at another.
 pub(crate) fn skipped_contacts(data_ms: u64, started_ms: u64) -> u32 {
-    let lost_s = started_ms.saturating_sub(data_ms) / 1_000;
-    (SKIPPED_CONTACTS + lost_s * SKIPPED_CONTACTS_PER_S).min(SKIPPED_CONTACTS_MAX) as u32
+    let lost_ms = started_ms.saturating_sub(data_ms);
+    (SKIPPED_CONTACTS + lost_ms * SKIPPED_CONTACTS_PER_S / 1_000).min(SKIPPED_CONTACTS_MAX) as u32
 }
 
 /// Tells a cell of the restores so far.

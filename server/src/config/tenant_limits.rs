@@ -44,7 +44,7 @@ pub(crate) struct Quotas {
     /// MiB of files in those resources, such as FAQs and prompts. The default is 32.
     #[schemars(range(max = 1_024))]
     pub(crate) resource_files_mib: Option<u32>,
-    /// Writes of its tools that are remembered. Every node keeps them in memory. The default is 10000.
+    /// Writes of its tools that are remembered. The leader keeps them in memory. The default is 10000.
     #[schemars(range(min = 1, max = 100_000))]
     pub(crate) tool_writes_max: Option<u32>,
 }

@@ -16,6 +16,7 @@ use tidegate_sim::scenario::{Scenario, Spread};
 
 /// The score of a pair that is `e` times as good as another. It is large, so that the order is nearly strict.
 const WEIGHT_MIN: f64 = 20.0;
+const WAIT_MS: i64 = 10_000;
 
 /// What no routing can beat. Chance, and the peaks within the day, only add to both.
 #[derive(Clone, Copy, Debug, Serialize)]
@@ -105,7 +106,7 @@ impl Fluid {
         Some((solved.objective(), self.pairs.iter().map(earned).collect()))
     }
 
-    /// `policy` with preferences by the prices, and with preferences for the fastest pairs.
+    /// `policy` with preferences by the prices, and with preferences for the fastest pairs; each also with a short wait for them.
     pub(super) fn starts(&self, policy: &WholePolicy, scenario: &Scenario, levers: &[Lever]) -> Vec<WholePolicy> {
         let shortest = self.pairs.iter().map(|pair| pair.minutes).fold(f64::MAX, f64::min);
         let speeds = self.pairs.iter().map(|pair| shortest / pair.minutes).collect();
@@ -118,8 +119,10 @@ impl Fluid {
                     self.pairs.iter().zip(&merits).filter(|(pair, _)| is_own(pair)).map(|(_, merit)| *merit).reduce(f64::max);
                 start = lever.set(&start, 60_000 * (WEIGHT_MIN * libm::log(merit.unwrap_or(1.0))).round() as i64);
             }
-            with_base(policy, start)
+            let waits = levers.iter().filter(|lever| matches!(lever, Lever::Wait { .. }));
+            let waiting = waits.fold(start.clone(), |waiting, lever| lever.set(&waiting, WAIT_MS));
+            [start, waiting].map(|start| with_base(policy, start))
         };
-        self.prices().map(|(_, earned)| earned).into_iter().chain([speeds]).map(with_merits).collect()
+        self.prices().map(|(_, earned)| earned).into_iter().chain([speeds]).flat_map(with_merits).collect()
     }
 }

@@ -5,7 +5,7 @@
 
 use super::Knob;
 use super::knobs::LATE;
-use super::levers::expression;
+use super::levers::{PREFERRED, expression};
 use serde::Serialize;
 use thiserror::Error;
 use tidegate_core::policy::{FileFaults, WholePolicy};
@@ -61,8 +61,29 @@ fn lates<'a>(from: &'a Policy, to: &'a Policy) -> impl Iterator<Item = (&'a Queu
     })
 }
 
+/// `to` without the first steps that it adds for preferred agents, and those with their queues' places.
+fn without_preferred(from: &Policy, to: &Policy) -> (Policy, Vec<(usize, Step)>) {
+    let mut rest = to.clone();
+    let mut added = Vec::new();
+    for (place, (from, to)) in from.queues.iter().zip(&mut rest.queues).enumerate() {
+        if to.steps.len() > 1 && to.steps[0].name == PREFERRED && from.steps.iter().all(|step| step.name != PREFERRED) {
+            added.push((place, to.steps.remove(0)));
+        }
+    }
+    (rest, added)
+}
+
 /// What `to` says that `from` does not.
 pub fn changes(from: &Policy, to: &Policy) -> Vec<Change> {
+    let (to, preferred) = &without_preferred(from, to);
+    let preferred = preferred.iter().flat_map(|(queue, step)| {
+        let field = |key: &str| format!("queue \"{}\".step \"{PREFERRED}\".{key}", to.queues[*queue].name);
+        [("who", expression(&step.any_of)), ("lasts", lasts(step))].map(|(key, to)| Change {
+            field: field(key),
+            from: String::new(),
+            to,
+        })
+    });
     let differs = |knob: &Knob| knob.value(from) != knob.value(to);
     let change = |knob: Knob| {
         let written = |policy| written(knob, policy).unwrap_or_default();
@@ -84,7 +105,7 @@ pub fn changes(from: &Policy, to: &Policy) -> Vec<Change> {
         [Change { field: field("prefers"), from: prefers(from), to: prefers(to) }, spares]
     });
     let further = of_steps.chain([idle_slope]).filter(|change| change.from != change.to);
-    all(from).into_iter().filter(differs).map(change).chain(further).chain(late).collect()
+    all(from).into_iter().filter(differs).map(change).chain(further).chain(preferred).chain(late).collect()
 }
 
 /// The steps that both have, each with its queue.
@@ -136,10 +157,29 @@ fn insert(table: &mut Table, key: &str, value: &str) {
     }
 }
 
+fn lasts(step: &Step) -> String {
+    step.lasts.map_or_else(String::new, |lasts| span(lasts.0 as i64))
+}
+
+/// Writes a step before the queue's others.
+fn add_first(document: &mut DocumentMut, queue: &Queue, step: &Step) -> Option<()> {
+    let mut first = Table::from_iter([("name", step.name.clone()), ("who", expression(&step.any_of)), ("lasts", lasts(step))]);
+    if step.weight_ms != 0 {
+        first["weight"] = toml_edit::value(span(step.weight_ms));
+    }
+    put_choice(&mut first, &Step { prefers: Vec::new(), spares: 0, ..step.clone() }, step);
+    match with_steps(document, queue)?.get_mut("step")? {
+        Item::ArrayOfTables(steps) => *steps = std::iter::once(first).chain(steps.iter().cloned()).collect(),
+        Item::Value(Value::Array(steps)) => steps.insert(0, first.into_inline_table()),
+        _ => return None,
+    }
+    Some(())
+}
+
 /// Writes a step for late contacts behind the queue's last one, which then ends. It inherits `relax` without naming it.
 fn add_late(document: &mut DocumentMut, queue: &Queue, before: &Step, late: &Step) -> Option<()> {
     let table = with_steps(document, queue)?;
-    let lasts = before.lasts.map_or_else(String::new, |lasts| span(lasts.0 as i64));
+    let lasts = lasts(before);
     match table.get_mut("step")? {
         Item::ArrayOfTables(steps) => {
             let last = steps.get_mut(steps.len().checked_sub(1)?)?;
@@ -170,7 +210,8 @@ fn add_late(document: &mut DocumentMut, queue: &Queue, before: &Step, late: &Ste
 /// [`RewriteError`].
 pub fn rewrite_whole(file: &str, text: &str, tuned: &WholePolicy, comment: &[String]) -> Result<String, RewriteError> {
     let given = WholePolicy::parse(file, text)?;
-    let (from, to) = (given.base(), tuned.base());
+    let from = given.base();
+    let (to, preferred) = &without_preferred(from, tuned.base());
     let mut document: DocumentMut = text.parse().map_err(|_| RewriteError::Differs)?;
     for knob in all(from).into_iter().filter(|knob| knob.value(from) != knob.value(to)) {
         let place = place(knob, from);
@@ -194,6 +235,11 @@ pub fn rewrite_whole(file: &str, text: &str, tuned: &WholePolicy, comment: &[Str
     for (queue, before, late) in lates(from, to) {
         let not_found = || RewriteError::NotFound { field: format!("queue \"{}\".step", queue.name) };
         add_late(&mut document, queue, before, late).ok_or_else(not_found)?;
+    }
+    for (queue, step) in preferred {
+        let queue = &to.queues[*queue];
+        let not_found = || RewriteError::NotFound { field: format!("queue \"{}\".step", queue.name) };
+        add_first(&mut document, queue, step).ok_or_else(not_found)?;
     }
     let head: String = comment.iter().map(|line| format!("# {line}\n")).collect();
     let written = head + &document.to_string();
