@@ -237,7 +237,7 @@ fn node() -> Vec<Op> {
                 "audit-failed",
             ]),
         get("/v1/wall/events", wall::events)
-            .named("metrics", "wallEvents", "Stream wallboard metrics once a second (server-sent events)")
+            .named("metrics", "wallEvents", "Stream wallboard metrics twice a second (server-sent events)")
             .says(
                 "`EventSource` cannot set headers, so the token may be passed as `token=`. The format is in \
                  docs/reference/protocol.md.",
