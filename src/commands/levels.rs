@@ -22,7 +22,7 @@ const RESOLUTION_KNOWN_MIN: f64 = 0.2;
 
 /// `tidegate levels`.
 #[derive(Debug, Args)]
-pub struct Levels {
+pub(crate) struct Levels {
     /// Call log with one row per contact, an agent column and if possible a customer column. Several files are read as one log.
     #[arg(required = true, value_name = "FILE")]
     files: Vec<PathBuf>,
@@ -73,7 +73,7 @@ fn named_seat(text: &str) -> Result<(String, LevelledAgent), String> {
     pair.ok_or_else(|| "write an agent's name and seat, such as Lin=7".to_owned())
 }
 
-pub fn run(args: &Levels, lang: Lang) -> Result<(), Failure> {
+pub(crate) fn run(args: &Levels, lang: Lang) -> Result<(), Failure> {
     let read = |file: &PathBuf| std::fs::read_to_string(file).with_context(|| format!("{} cannot be read", file.display()));
     let policy = args.policy.as_ref().map(read).transpose().map_err(Failure::Input)?;
     let mut log = History::default();

@@ -49,6 +49,7 @@ pub fn has_live_writer(settings: &Settings, shard: ShardId) -> Result<bool, Erro
         if *first.get_or_insert(beat_ms) != beat_ms {
             return Ok(true);
         }
+        #[expect(clippy::disallowed_methods, reason = "the other writer is another process, and silence is the answer")]
         std::thread::sleep(LOOK);
     }
     Ok(false)

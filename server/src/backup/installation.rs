@@ -158,7 +158,7 @@ fn receive_file(content: &mut impl Read, stored: &Stored, to: &Path, bar: &Progr
 pub fn give_to_node(dir: &Path, owner: NodeId, heir: NodeId, entropy: u64) -> anyhow::Result<()> {
     let (name, log) = log_of(dir);
     for log in of_each_cell(dir, name) {
-        let store = SnapshotStore::new(RealDisk::open(&dir.join(log))?);
+        let store = SnapshotStore::new(RealDisk::open(dir.join(log))?);
         let mut removed = Vec::new();
         for id in store.list()?.into_iter().filter(|id| id.name == SNAPSHOT_NAME) {
             removed.push((store.load(&id)?, id.clone()));

@@ -64,9 +64,9 @@ async fn write(dir: &Path, to: &Path, membership: &Membership, cell: &CellBuilde
         DirBuilder::new().recursive(true).mode(0o700).create(to.join(part))?;
     }
     let config = config_for_cell(Vec::new(), membership.me, cluster::entropy()?, cell).log;
-    replicate_log(log.clone(), RealDisk::open(&to.join(LOG))?, &config)?;
+    replicate_log(log.clone(), RealDisk::open(to.join(LOG))?, &config)?;
     if dir.join(KEYS).is_dir() {
-        share_keys(&RealDisk::open(&dir.join(KEYS))?, &RealDisk::open(&to.join(KEYS))?)?;
+        share_keys(&RealDisk::open(dir.join(KEYS))?, &RealDisk::open(to.join(KEYS))?)?;
     }
     replicate_notes(&dir.join(NOTES), &to.join(NOTES))?;
     replicate_hooks(&dir.join(WEBHOOKS), &to.join(WEBHOOKS)).await?;

@@ -91,7 +91,7 @@ async fn start(homes: &[std::path::PathBuf], is_member: bool) -> anyhow::Result<
     if !is_member {
         return Ok(tidegate_listener::internal::start_cell(node(), RealDisk::open(&homes[0])?).await?.into());
     }
-    let me = Stopped::open(RealDisk::beside(&homes[0].join("cluster"))?)?.context("this is not the log of a cluster node")?.node();
+    let me = Stopped::open(RealDisk::beside(homes[0].join("cluster"))?)?.context("this is not the log of a cluster node")?.node();
     let cells = homes.iter().map(|home| Ok((node(), RealDisk::open(&cluster::log_directory(home, true)?)?)));
     let config = config_for_cell(vec![me], me, cluster::entropy()?, &cell());
     let cells = tidegate_listener::internal::join_cells(cells.collect::<anyhow::Result<_>>()?, config, Arc::new(Nowhere)).await?;

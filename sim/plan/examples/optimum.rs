@@ -2,7 +2,7 @@
 //!
 //! `cargo run --release -p tidegate-plan --example optimum -- SEED` draws five of the ten models with that seed.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::error::Error;
 use std::fmt::Write;
 use tidegate_core::policy::WholePolicy;
@@ -73,7 +73,7 @@ impl Model {
     /// The least share that abandons, without pre-emption, by relative value iteration. Agents may stay idle.
     fn optimum(&self) -> f64 {
         let states = self.states();
-        let numbers: HashMap<&[u8], usize> = states.iter().enumerate().map(|(number, state)| (&state[..], number)).collect();
+        let numbers: BTreeMap<&[u8], usize> = states.iter().enumerate().map(|(number, state)| (&state[..], number)).collect();
         let queue_at = self.pairs.len();
         let after = |state: &[u8], changes: &[(usize, i8)]| {
             let mut next = state.to_vec();

@@ -8,7 +8,7 @@ use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::{Child, Command};
 
 /// Starts the demo shop, and returns it with the address of its console.
-pub async fn demo(lang: &str, dir: &Path) -> (Child, String) {
+pub(crate) async fn demo(lang: &str, dir: &Path) -> (Child, String) {
     let mut command = Command::new(binary());
     // Without a search path the demo opens no browser of its own.
     command.args(["demo", "--open", "--lang", lang]).env("PATH", "").env("TMPDIR", dir).current_dir(dir);
