@@ -112,6 +112,7 @@ pub mod internal {
     }
 
     pub use tidegate_api::internal::ai_replay;
+    pub use tidegate_api::internal::explanation_with_levels;
     pub use tidegate_api::internal::knowledge;
     pub use tidegate_api::internal::mount;
     pub use tidegate_api::internal::shards;

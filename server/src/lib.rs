@@ -126,7 +126,16 @@ pub mod internal {
         Verdicts::new(dir, keys.collect::<anyhow::Result<_>>()?).read_all()
     }
 
-    pub use crate::server::must_restart;
+    /// Whether a node that runs or has failed to start got its cluster's data key too late, and so must be started again.
+    pub fn must_restart(node: Result<&crate::server::Server, &crate::server::Error>) -> bool {
+        crate::server::must_restart(node)
+    }
+
+    /// Where a backup goes, if its data directory is not known.
+    pub fn backup_place(to: &std::path::Path, may_hold: bool) -> anyhow::Result<crate::backup::Place> {
+        crate::backup::Place::anywhere(to, may_hold)
+    }
+
     pub use crate::server::rehearsal::{Rehearsed, rehearse};
     pub use crate::server::stopped::StoppedNode;
 

@@ -24,4 +24,12 @@ pub mod internal {
     pub use crate::cell::prepare::Lookup;
     pub use crate::cell::restore::Restore;
     pub use crate::cell::snapshots::{relocate_snapshot, set_author, snapshot_time};
+
+    /// As [`crate::cell::CellHandle::explain`], with the agents' levels.
+    pub async fn explain_whole(
+        cell: &crate::cell::CellHandle,
+        ask: crate::cell::Ask,
+    ) -> Result<WholeExplanation, crate::cell::ExplainError> {
+        cell.explain_whole(ask).await
+    }
 }

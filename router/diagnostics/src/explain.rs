@@ -170,8 +170,7 @@ struct Overtaking {
 
 impl ContactExplanation {
     /// As [`Self::new`], with the agents' levels.
-    #[doc(hidden)]
-    pub fn with_levels(tenant: TenantId, whole: &tidegate_cell::internal::WholeExplanation) -> Self {
+    pub(crate) fn with_levels(tenant: TenantId, whole: &tidegate_cell::internal::WholeExplanation) -> Self {
         let mut all = Self::new(tenant, &whole.explained);
         for (row, look) in all.looks.iter_mut().zip(&whole.explained.story.looks) {
             for (candidate, said) in row.candidates.iter_mut().zip(&look.seats) {

@@ -88,6 +88,11 @@ pub mod internal {
         keys.may_need_key(tenant, input)
     }
 
+    /// When a token last got a secret or was changed otherwise.
+    pub fn token_changed_ms(tokens: &crate::auth::Tokens, id: &str) -> Option<u64> {
+        tokens.changed_ms(id)
+    }
+
     /// Whether a configured token has this name.
     pub fn has_configured_token(admins: &crate::auth::Admins, name: &str) -> bool {
         admins.has_name(name)

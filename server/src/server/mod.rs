@@ -709,8 +709,7 @@ fn names_of(tenants: &[TenantConfig]) -> BTreeSet<String> {
     names
 }
 
-/// Whether a node that runs or has failed to start got its cluster's data key too late, and so must be started again.
-pub fn must_restart(node: Result<&Server, &Error>) -> bool {
+pub(crate) fn must_restart(node: Result<&Server, &Error>) -> bool {
     match node {
         Ok(server) => server.wire.as_ref().is_some_and(|link| link.carrier.secrets.check_restart().is_err()),
         Err(error) => error.0.is::<cluster::MustRestart>(),

@@ -17,7 +17,7 @@ use tidegate_channels::client::http::exchange;
 use tidegate_model::{NodeId, TenantId};
 use tidegate_router::internal::backups::{BackupPart, BackupPartStatus, BegunBackup};
 use tidegate_server::backup::{Holds, Manifest, Place, free};
-use tidegate_server::internal::{BackupBucket, Installation, ShardPart, receive_part, restore_tenant};
+use tidegate_server::internal::{BackupBucket, Installation, ShardPart, backup_place, receive_part, restore_tenant};
 
 /// Between two looks at the parts that are being made, and between two attempts of a read.
 const LOOK: Duration = Duration::from_millis(100);
@@ -174,8 +174,8 @@ pub(super) fn back_up(args: &Backup, url: &str, lang: Lang) -> Result<(), Failur
     let to = args.data_dir.as_deref();
     let bucket = new_in_bucket(to, lang)?;
     let local = bucket.as_ref().map(BackupBucket::directory).or(to.map(Path::to_owned));
-    let place = local.as_deref().map(|local| Place::anywhere(local, false)).transpose().map_err(Failure::Input)?;
-    let keys_place = args.keys.as_deref().map(|keys| Place::anywhere(keys, true)).transpose().map_err(Failure::Input)?;
+    let place = local.as_deref().map(|local| backup_place(local, false)).transpose().map_err(Failure::Input)?;
+    let keys_place = args.keys.as_deref().map(|keys| backup_place(keys, true)).transpose().map_err(Failure::Input)?;
     let former = keys_place.as_ref().map(Place::replaced).transpose().map_err(Failure::Input)?.flatten();
     let former_index = former.as_deref().map(former_keys).transpose().map_err(Failure::Input)?;
     let mut made = Vec::new();

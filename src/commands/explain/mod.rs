@@ -15,7 +15,7 @@ use tidegate_core::explain::Explanation;
 use tidegate_journal::RealDisk;
 use tidegate_model::TenantId;
 use tidegate_router::cell::{Ask, ExplainError, tenants_of_log};
-use tidegate_router::explain::ContactExplanation;
+use tidegate_router::internal::explanation_with_levels;
 
 pub fn run(args: &Explain, lang: Lang) -> Result<(), Failure> {
     let shown = args.dir.display();
@@ -42,7 +42,7 @@ pub fn run(args: &Explain, lang: Lang) -> Result<(), Failure> {
     })?;
     let explained = &whole.explained;
     if args.json {
-        let value = serde_json::to_value(ContactExplanation::with_levels(tenant, &whole)).context("an explanation is JSON")?;
+        let value = serde_json::to_value(explanation_with_levels(tenant, &whole)).context("an explanation is JSON")?;
         print_json(&value)?;
     } else {
         let told = text::tell(tenant, &explained.story, &whole.levels, explained.is_whole, lang);

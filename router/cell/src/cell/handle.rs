@@ -202,8 +202,7 @@ impl CellHandle {
     }
 
     /// The same with the agents' levels.
-    #[doc(hidden)]
-    pub fn explain_whole(&self, ask: Ask) -> impl Future<Output = Result<WholeExplanation, ExplainError>> + Send + 'static {
+    pub(crate) fn explain_whole(&self, ask: Ask) -> impl Future<Output = Result<WholeExplanation, ExplainError>> + Send + 'static {
         let (answer, told) = tokio::sync::oneshot::channel();
         let asked = self.shared().questions.push(Question { ask, answer }).map_err(|error| match error {
             PushError::Full(_) => ExplainError::Busy,

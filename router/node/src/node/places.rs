@@ -6,7 +6,7 @@ use super::NodeHandle;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tidegate_cell::cell::{Ask, ExplainError, Explained};
-use tidegate_cell::internal::WholeExplanation;
+use tidegate_cell::internal::{WholeExplanation, explain_whole};
 use tidegate_cluster::internal::Residence;
 use tidegate_cluster::{Atlas, Cluster, Leg, place_of};
 use tidegate_core::explain::LOOKS_MAX;
@@ -78,12 +78,12 @@ impl NodeHandle {
     pub async fn explain(&self, ask: Ask) -> Result<WholeExplanation, ExplainError> {
         let visited: BTreeSet<CellId> = self.legs(ask.tenant).iter().map(|leg| leg.cell).filter(|cell| !cell.is_none()).collect();
         let here = self.at(ask.tenant);
-        let mut told = here.cell().explain_whole(ask).await;
+        let mut told = explain_whole(here.cell(), ask).await;
         if !matches!(told, Ok(_) | Err(ExplainError::Forgotten { .. })) {
             return told;
         }
         for cell in visited.into_iter().filter(|cell| Some(*cell) != here.cluster().map(Cluster::cell)) {
-            told = match (self.beside(Some(cell)).cell().explain_whole(ask).await, told) {
+            told = match (explain_whole(self.beside(Some(cell)).cell(), ask).await, told) {
                 (Ok(one), Ok(other)) => Ok(joined(one, other)),
                 (Ok(one), Err(_)) => Ok(one),
                 // It was never open there, or has left that log.

@@ -470,9 +470,7 @@ impl Tokens {
         self.rows.load().get(id).map(|row| row.view((self.now)()))
     }
 
-    /// When a token last got a secret or was changed otherwise.
-    #[doc(hidden)]
-    pub fn changed_ms(&self, id: &str) -> Option<u64> {
+    pub(crate) fn changed_ms(&self, id: &str) -> Option<u64> {
         self.rows.load().get(id).map(|row| row.changed_ms)
     }
 
