@@ -353,8 +353,13 @@ fn warn_of_old_keys(data: &Manifest, keys: &Manifest, lang: Lang) {
     }
     let since = moment(keys.began_ms);
     match lang {
-        Lang::En => eprintln!("warning: these keys are older than the backup: conversations begun after {since} cannot be read"),
-        Lang::Zh => eprintln!("警告：这些密钥比备份更旧：{since} 之后开始的会话将无法读取"),
+        Lang::En => eprintln!(
+            "warning: these keys are older than the backup: conversations begun after {since} cannot be read, and the messages of \
+             customers erased since then can be read again. Use newer keys, or erase those customers again"
+        ),
+        Lang::Zh => eprintln!(
+            "警告：这些密钥比备份更旧：{since} 之后开始的会话将无法读取，此后抹除的客户消息将重新可读。请改用较新的密钥，或重新抹除这些客户"
+        ),
     }
 }
 

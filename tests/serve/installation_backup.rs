@@ -71,7 +71,9 @@ fn a_restore_warns_of_keys_that_are_older_than_the_backup() {
     run_at(&stand, "s1a", "backup @monday --keys @old-keys").ends(0, &[]);
     write(&stand, "s1a", "bo", "two");
     run_at(&stand, "s1a", "backup @tuesday --keys @keys").ends(0, &[]);
-    stand.run("restore @tuesday @first --keys @old-keys").ends(0, &["keys are older than the backup"]);
+    stand
+        .run("restore @tuesday @first --keys @old-keys")
+        .ends(0, &["keys are older than the backup", "erase those customers again"]);
     assert_eq!(stand.run("restore @tuesday @second --keys @keys").ends(0, &[]).err, "");
 }
 
