@@ -74,7 +74,8 @@ fn named_seat(text: &str) -> Result<(String, LevelledAgent), String> {
 }
 
 pub(crate) fn run(args: &Levels, lang: Lang) -> Result<(), Failure> {
-    let read = |file: &PathBuf| std::fs::read_to_string(file).with_context(|| format!("{} cannot be read", file.display()));
+    let read =
+        |file: &PathBuf| tidegate_server::internal::read_utf8(file).with_context(|| format!("{} cannot be read", file.display()));
     let policy = args.policy.as_ref().map(read).transpose().map_err(Failure::Input)?;
     let mut log = History::default();
     let (_, input) =
