@@ -215,7 +215,7 @@ pub fn log_directory(dir: &Path, is_member: bool) -> anyhow::Result<PathBuf> {
 pub(crate) fn find_log(dir: &Path, is_member: bool) -> anyhow::Result<PathBuf> {
     let shared = dir.join("cluster");
     if !is_member {
-        let is_shared = shared.exists() || dir.join(crate::data_dir::growth::CONVERTED).exists();
+        let is_shared = shared.exists() || dir.join(crate::data_dir::CONVERTED).exists();
         ensure!(!is_shared, "{} holds the log of a cluster node: add the node's [cluster] settings", dir.display());
         return Ok(dir.to_owned());
     }

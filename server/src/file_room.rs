@@ -116,7 +116,7 @@ impl FileRoom {
 
     /// Reads every file's record. Blocking.
     pub(crate) fn measure(&self) -> Measurement {
-        let disk_free_bytes = crate::backup::free(existing(&self.dir)).ok().filter(|_| !self.has_bucket);
+        let disk_free_bytes = data_dir::free(existing(&self.dir)).ok().filter(|_| !self.has_bucket);
         let mut found = Measurement { at_ms: wall_ms(), disk_free_bytes, tenants: BTreeMap::new() };
         let stores = data_dir::all(&self.dir).into_iter().map(|cell| data_dir::of(&self.dir, cell).join("blobs"));
         for entry in stores.flat_map(|store| entries(&store)).flat_map(|folder| entries(&folder.path())) {

@@ -62,6 +62,7 @@ mod features;
 mod file_room;
 mod forms;
 mod forwarding;
+mod growth;
 mod history;
 mod limits;
 #[doc(hidden)]
@@ -95,11 +96,11 @@ pub mod internal {
     pub use crate::backup::rebuild::rebuild_with_removals;
     pub use crate::backup::removals::{LaterRemovals, removals_in};
     pub use crate::backup::restore::restore_with_removals;
-    pub use crate::backup::tenant::{SendRestore, restore_tenant};
     pub use crate::bucket::BackupBucket;
     pub use crate::config::ai::embedder;
     pub use crate::config::encoding::read_utf8;
     pub use crate::doctor::{Finding, Verdict, diagnose};
+    pub use crate::moves::from_backup::{SendRestore, restore_tenant};
     pub use tidegate_ai_agents::internal::{AiConfig, Case, CaseReader, Comparison, Setup, Verdicts, answerer, decode_text};
     pub use tidegate_ai_agents::internal::{BuiltInModel, DOWNLOAD_BYTES, HUGGING_FACE, ModelSource, embedder_in, install_model};
 

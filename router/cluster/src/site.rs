@@ -7,7 +7,10 @@
 //!
 //! Cells are numbered from 1 without a gap, and every node has a replica of each. It refuses to know what happens in one.
 
-use super::distance::{Distance, Patient, keep_measuring};
+mod probing;
+
+use self::probing::keep_measuring;
+use super::distance::{Distance, Patient};
 use super::monitor::Lookout;
 use super::placement::{Placement, Register};
 use super::routing_table::Atlas;

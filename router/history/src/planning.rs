@@ -166,8 +166,8 @@ pub fn finished_stays(history: &History, tenant: TenantId, range: Range<Timestam
         })
     };
     let sql = format!(
-        "{STAYS}, c.customer, c.conversation, c.automation FROM stay t JOIN contact c ON c.tenant = t.tenant AND c.id = t.contact
-         {IN_RANGE} ORDER BY t.entered_ms LIMIT {PERIODS_MAX}"
+        "{STAYS}, COALESCE(c.customer, ''), COALESCE(c.conversation, CAST(t.contact AS TEXT)), COALESCE(c.automation, '')
+         FROM stay t LEFT JOIN contact c ON c.tenant = t.tenant AND c.id = t.contact {IN_RANGE} ORDER BY t.entered_ms LIMIT {PERIODS_MAX}"
     );
     let rows = history.read(|db| db.all(&sql, params![tenant.0, range.start, range.end], finished))?;
     if rows.len() >= PERIODS_MAX { Err(too_large(PERIODS_MAX, "stays")) } else { Ok(rows.into_iter().flatten().collect()) }

@@ -98,6 +98,7 @@ pub fn samples() -> Vec<(String, Vec<u8>)> {
         Question::Who,
         Question::Barrier,
         Question::Forgot(stamp),
+        Question::Lease(vote),
     ];
     let answers = [
         Answer::Appended,
@@ -112,6 +113,7 @@ pub fn samples() -> Vec<(String, Vec<u8>)> {
         Answer::Life { life: 22, origin: 5, eligible: true },
         Answer::Barrier(8),
         Answer::NotLeader,
+        Answer::Promised(600),
     ];
     let address = Address { origin: 5, to: 22, from: 11 };
     let record = |head: &Head| {

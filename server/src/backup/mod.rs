@@ -21,7 +21,6 @@ pub(crate) mod removals;
 pub(crate) mod restore;
 mod staging;
 mod taken;
-pub(crate) mod tenant;
 
 pub use copy::{copy, copy_log, needed, standing};
 pub use keys::{check_keys, check_replaceable};

@@ -42,7 +42,13 @@ pub(crate) enum PartRequest {
 
 /// A data node's share in backups of the whole installation.
 #[derive(Clone)]
-pub(crate) struct Online(Arc<Staging>);
+pub(crate) struct Online {
+    staging: Arc<Staging>,
+    encode: Encode,
+}
+
+/// Makes a request the body of a message to another node. Backups share the service of moves.
+type Encode = fn(PartRequest) -> Option<Vec<u8>>;
 
 fn unknown() -> Problem {
     let detail = "there is no such part: it has expired, a later backup has replaced it, or its node has restarted";
@@ -68,18 +74,19 @@ impl Online {
         dir: &Path,
         shards: Option<Arc<Shards>>,
         bucket: Option<String>,
+        encode: Encode,
         jobs: &JobRunner,
     ) -> Self {
         staging::remove_leftovers(dir);
         let uses_postgres = !matches!(context.history.database(), Database::Sqlite(_));
         let cells = context.cells.clone();
-        let online =
-            Self(Arc::new(Staging { dir: dir.to_owned(), cells, shards, uses_postgres, bucket, slots: Default::default() }));
+        let staging = Arc::new(Staging { dir: dir.to_owned(), cells, shards, uses_postgres, bucket, slots: Default::default() });
+        let online = Self { staging, encode };
         attach(&context.api, Arc::new(online.clone()));
         jobs.start(Job::new("backup-expiry", online.clone(), |online| async move {
             loop {
                 tokio::time::sleep(EXPIRE_EVERY).await;
-                online.0.expire().await;
+                online.staging.expire().await;
             }
         }));
         online
@@ -87,7 +94,7 @@ impl Online {
 
     /// This node's encoded answer; none if it cannot give one now.
     pub(crate) async fn answer(&self, request: PartRequest) -> Option<Vec<u8>> {
-        let staging = Arc::clone(&self.0);
+        let staging = Arc::clone(&self.staging);
         let answer = match request {
             PartRequest::Begin(number, holds, placements) => {
                 postcard::to_allocvec(&staging.begin(number, holds, placements).await?)
@@ -104,8 +111,8 @@ impl Online {
     }
 
     async fn ask<T: DeserializeOwned>(&self, node: NodeId, request: PartRequest, patience: Millis) -> Option<T> {
-        let answer = match &self.0.shards {
-            Some(shards) => shards.ask_node(node, ServiceId::Moves, crate::moves::about_backup(request)?, patience).await.ok()?,
+        let answer = match &self.staging.shards {
+            Some(shards) => shards.ask_node(node, ServiceId::Moves, (self.encode)(request)?, patience).await.ok()?,
             None => self.answer(request).await?,
         };
         postcard::from_bytes(&answer).ok()
@@ -116,7 +123,7 @@ impl Online {
         let parse = |(node, number)| Some((NodeId(u64::from_str_radix(node, 16).ok()?), u64::from_str_radix(number, 16).ok()?));
         let (node, number) = part.split_once('-').and_then(parse).ok_or_else(unknown)?;
         let is_data_node = |shards: &Arc<Shards>| shards.node(node).is_some_and(|node| node.shard.is_some());
-        if !self.0.shards.as_ref().map_or(node == SINGLE, is_data_node) {
+        if !self.staging.shards.as_ref().map_or(node == SINGLE, is_data_node) {
             return Err(unknown());
         }
         let answer = self.ask(node, request(number), PATIENCE).await;
@@ -125,7 +132,7 @@ impl Online {
 
     async fn begin_all(&self, holds: Holds) -> Result<Vec<BackupPart>, Problem> {
         let number = crate::cluster::entropy().map_err(|_| Problem::internal("the system's random number generator failed"))?;
-        let Some(shards) = &self.0.shards else {
+        let Some(shards) = &self.staging.shards else {
             let begun = self.ask::<()>(SINGLE, PartRequest::Begin(number, holds, Vec::new()), BEGIN_PATIENCE).await;
             begun.ok_or_else(|| unavailable("the node is not ready".to_owned()))?;
             return Ok(vec![BackupPart {

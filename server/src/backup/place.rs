@@ -134,8 +134,7 @@ impl Room {
 
 /// Bytes that are free on a directory's disk.
 pub fn free(dir: &Path) -> anyhow::Result<u64> {
-    let disk = rustix::fs::statvfs(dir).with_context(|| format!("{} cannot be accessed", dir.display()))?;
-    Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
+    crate::data_dir::free(dir)
 }
 
 /// Whether a directory is not there, or holds nothing.

@@ -2,10 +2,10 @@
 
 use super::check::{Checked, read_with};
 use super::{EXAMPLE, EXAMPLE_POLICY};
-use crate::ai::read_faq;
 use crate::channels::web::Web;
 use anyhow::Context;
 use std::path::Path;
+use tidegate_ai_agents::internal::read_faq;
 
 /// Files of the plain one, the configuration first.
 const SERVE: &[(&str, &str)] = &[("tidegate.toml", EXAMPLE), ("policy.toml", EXAMPLE_POLICY)];

@@ -204,7 +204,7 @@ pub(crate) fn check_log(dir: &Path, is_member: bool) -> anyhow::Result<()> {
 }
 
 /// Whether a directory has a file whose name starts with `prefix`.
-pub(super) fn has_file(dir: &Path, prefix: &str) -> bool {
+pub(crate) fn has_file(dir: &Path, prefix: &str) -> bool {
     fs::read_dir(dir).into_iter().flatten().flatten().any(|entry| entry.file_name().to_string_lossy().starts_with(prefix))
 }
 

@@ -3,18 +3,20 @@
 //! The first cell's lie in the directory itself, beside what the node has once: the log of all cells, tokens, the audit. Each further cell
 //! has the same names under `cells/NUMBER/`, so that whoever knows one layout knows all. It refuses to know what the files hold.
 
-pub(crate) mod growth;
 pub mod inventory;
 pub mod keys;
 pub mod log;
 pub mod secret;
 
+use anyhow::Context;
 use std::path::{Path, PathBuf};
 use tidegate_model::CellId;
 
 const CELLS: &str = "cells";
 /// The record of the configuration file's accounts.
 pub(crate) const ACCOUNTS_FILE: &str = "file-accounts.json";
+/// A standalone node's files as converted for a cluster, until they are in their places.
+pub(crate) const CONVERTED: &str = "converted";
 /// The cell that every node has.
 pub const FIRST: CellId = CellId(1);
 
@@ -54,6 +56,12 @@ pub fn meant(path: &Path) -> (PathBuf, CellId) {
 
 fn further(name: &str) -> Option<CellId> {
     name.parse().ok().map(CellId).filter(|cell| *cell > FIRST && cell.0.to_string() == name)
+}
+
+/// Bytes that are free on a directory's disk.
+pub(crate) fn free(dir: &Path) -> anyhow::Result<u64> {
+    let disk = rustix::fs::statvfs(dir).with_context(|| format!("{} cannot be accessed", dir.display()))?;
+    Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
 }
 
 #[cfg(test)]

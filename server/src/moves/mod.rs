@@ -7,11 +7,12 @@
 mod copy;
 mod departed;
 mod driver;
+pub(crate) mod from_backup;
 mod messages;
 mod rebalance;
 mod records;
 mod requests;
-pub(crate) mod restore;
+mod restore;
 mod source;
 mod steps;
 

@@ -1,6 +1,6 @@
 //! Takes in a tenant whose shard has lost it, from a backup of another shard: a move whose source is that backup.
 //!
-//! The command reads the backup (`backup::tenant`) and sends it piece by piece, the routing state last. The leader of the tenant's home
+//! The command reads the backup (`from_backup`) and sends it piece by piece, the routing state last. The leader of the tenant's home
 //! stores each piece as it would in a move. The directory already names this shard, so it does not change. Every piece can be repeated.
 
 use super::messages::Question;

@@ -136,7 +136,7 @@ impl Builder {
             None => (None, secret::open(dir)?),
         };
         if let Some((membership, link)) = checked.cluster.as_ref().zip(link.as_ref()) {
-            data_dir::growth::convert(dir, membership, link, cell_of(&checked, dir, data_dir::FIRST, None).cell()).await?;
+            crate::growth::convert(dir, membership, link, cell_of(&checked, dir, data_dir::FIRST, None).cell()).await?;
         }
         let token_key = checked.cluster.is_none().then(|| secret::fingerprint(&secret));
         inventory::report(dir)?;

@@ -414,7 +414,8 @@ impl Server {
         api.attach_workplace(workplace);
         tidegate_router::internal::declared::follow_secrets(&api, Arc::clone(&signing), data_dir::secret::users_key);
         let bucket = storage.as_ref().map(crate::bucket::Settings::address);
-        let backups = crate::backup::Online::start(&context, dir, shards.clone(), bucket.clone(), &jobs);
+        let backups =
+            crate::backup::Online::start(&context, dir, shards.clone(), bucket.clone(), crate::moves::about_backup, &jobs);
         if let Some(shards) = &shards {
             crate::other_shards::attach(&api, shards, cells.first().gauges());
             crate::moves::start(shards, &cells, (&history.history, bucket), context.records(), &api, backups, &jobs);

@@ -338,6 +338,7 @@ fn log_entries() {
             }),
         ),
         ("erase agent", Input::Admin(Admin::EraseAgent { seat: SeatId(21), removals: 22 })),
+        ("skip ids", Input::Admin(Admin::SkipIds { contacts: 21 })),
         ("tick", Input::Tick),
         ("hash", Input::Hash),
         ("leader started", Input::LeaderStarted { term: Term(21), gap: Millis(22) }),

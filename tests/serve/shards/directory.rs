@@ -100,6 +100,7 @@ async fn a_cluster_gains_a_shard_and_each_outlives_the_other() {
     assert_eq!(stand.ask("s2a", "PUT", "/v1/tenants/6", &json!({ "size": "small", "shard": 2 })).status, 503);
 
     // A data directory belongs to its shard.
+    stand.kill("s2a");
     let program = stand.serve("s2a").command.get_program().to_owned();
     let (file, data) = (stand.path("s2a.toml"), stand.path("s1a"));
     let started =

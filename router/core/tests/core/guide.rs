@@ -84,7 +84,9 @@ impl Story {
     fn new(policy: &str) -> Self {
         let mut floor = Floor::new(crate::scenario::PLAIN, 0);
         floor.send(&Input::Admin(Admin::Version(tidegate_core::SEM_VERSION)));
-        floor.policy(policy, 2);
+        let plan =
+            tidegate_core::policy::WholePolicy::parse("story.toml", policy).expect("a policy").encode(tidegate_core::SEM_VERSION);
+        floor.send(&Input::Admin(Admin::Policy { hash: [2; 32], plan: &plan }));
         let (agents, customers) = (Vec::new(), Vec::new());
         Self {
             floor,

@@ -160,6 +160,8 @@ mod tests {
     #[test]
     fn shards_exchange_what_those_of_release_0_3_expect() {
         let shared: Vec<u8> = (0..=u8::MAX).filter(|number| is_shared_between_shards(*number)).collect();
-        assert_eq!(shared, [1, 6, 7, 45, 46, 47, 50, 51, 52]);
+        // Such a shard drops the documents of later kinds, so nothing may depend on its having them.
+        let later = [RESTORE.number];
+        assert_eq!(shared, [&[1, 6, 7, 45, 46, 47, 50, 51, 52][..], &later].concat());
     }
 }

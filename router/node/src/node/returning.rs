@@ -1,7 +1,7 @@
 //! A customer who writes in a conversation that has left memory goes on with its item numbers, which the history knows.
 //!
 //! Only a conversation that has a key and is not in the transcript index can be such a one, so a new customer waits for no database.
-//! Nor does one whom the routing state remembers. Any other is told to try again while the history is unavailable: numbers that
+//! While the history is unavailable, one whom the routing state remembers goes on. Any other is told to try again: numbers that
 //! began anew would hide the earlier items for good, with any sign-in or opt-out among them.
 
 use super::NodeHandle;
@@ -33,9 +33,10 @@ impl NodeHandle {
         };
         let lookup = self.inner.runtime.clone().spawn(async move {
             let _permit = permit;
-            match self.query(tenant, move |machine| machine.transcript_head(conversation)).await? {
-                Some(n) => Ok(n),
-                None => Ok(self.archived_head(tenant, conversation).await?),
+            // The history first: a query waits for all earlier inputs to be applied, and an acknowledgement must not.
+            match self.archived_head(tenant, conversation).await {
+                Ok(n) => Ok(n),
+                Err(error) => self.query(tenant, move |machine| machine.transcript_head(conversation)).await?.ok_or(error.into()),
             }
         });
         Some(Box::pin(async move { lookup.await.map_err(|_| PortError::Closed)? }))

@@ -1,10 +1,10 @@
 //! The keys of `[[tenant.ai]]`.
 
-pub use crate::ai::trust::AiMode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+pub use tidegate_ai_agents::internal::AiMode;
 use tidegate_answers::internal::Thresholds;
 
 /// An AI agent: a seat that answers from FAQs and hands over to human agents (docs/guides/answers.md). It has the skill `ai`; the

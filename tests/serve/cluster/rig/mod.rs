@@ -109,9 +109,9 @@ impl Rig {
         })
     }
 
-    /// The addresses of all nodes, one of them first.
+    /// The addresses of all running nodes, one of them first.
     fn bases(&self, first: usize) -> Vec<String> {
-        (first..first + 3).map(|at| self.stand.node(at % 3).base()).collect()
+        (first..first + 3).filter_map(|at| Some(self.stand.nodes[at % 3].as_ref()?.base())).collect()
     }
 
     /// A node's process stands still for a while.

@@ -1,8 +1,8 @@
-//! Reads one tenant out of a restored directory, and sends it to its shard as a move would (`moves::restore`).
+//! Reads one tenant out of a restored directory, and sends it to its shard as a move would (`restore`).
 
-use super::epoch::skipped_contacts;
+use super::restore::{Message, Piece, is_file_of};
+use crate::backup::epoch::skipped_contacts;
 use crate::data_dir::{self, log::Log};
-use crate::moves::restore::{Message, Piece, is_file_of};
 use crate::system::wall_ms;
 use anyhow::{Context, bail, ensure};
 use serde_bytes::ByteBuf;

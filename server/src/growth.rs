@@ -3,9 +3,9 @@
 //! Whatever a cluster stores differently is first written to a directory of its own. Renaming that directory commits the change, and
 //! what follows can be repeated. So a start that is killed leaves the standalone node whole, or is finished by the next one.
 
-use super::inventory;
 use crate::cluster::{self, Link};
 use crate::config::Membership;
+use crate::data_dir::{CONVERTED, inventory};
 use anyhow::{Context, anyhow, ensure};
 use std::fs::{self, DirBuilder, File};
 use std::io;
@@ -16,8 +16,6 @@ use tidegate_model::internal::ShardId;
 use tidegate_router::internal::growth::{GrowthError, replicate_hooks, replicate_log, replicate_notes, share_keys};
 use tidegate_router::internal::{CellBuilder, config_for_cell};
 
-/// The converted files, until they are in their places.
-pub(crate) const CONVERTED: &str = "converted";
 const UNFINISHED: &str = "converted.tmp";
 const LOG: &str = "cluster";
 const KEYS: &str = "keys";
