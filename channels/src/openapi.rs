@@ -271,6 +271,14 @@ fn other_routes() -> Vec<Operation> {
             .parameter("inbox", Query, true, short(), "The inbox's name.")
             .answer(200, "The inbox's public settings.", Some((JSON, inbox)))
             .problems(&["bad-parameter", "unknown-inbox"]),
+        public(Get, "/v1/web/waiting_line", "webWaitingLine", "Get the turn of an overloaded inbox's waiting line")
+            .says(
+                "A proxy may keep the answer for a second. Without `line`, connect at once. Otherwise draw a place once: `now_ms` less an \
+                 exponential random time with the mean `head_start_ms`. Connect with `called=1` when `turn_ms` has reached it.",
+            )
+            .parameter("inbox", Query, true, short(), "The inbox's name.")
+            .answer(200, "The line, if there is one.", Some((JSON, extensible(&[("line", false, waiting_line())]))))
+            .problems(&["bad-parameter", "unknown-inbox"]),
         public(Get, "/v1/web/logo", "webLogo", "Get an inbox's logo")
             .says("The inbox's public settings give this path as `logo`.")
             .parameter("inbox", Query, true, short(), "The inbox's name.")
@@ -330,9 +338,14 @@ fn other_routes() -> Vec<Operation> {
             .problems(&["bad-parameter"]),
         socket("/v1/web/ws", "webSocket", "Open the customer WebSocket")
             .query("inbox", any_text(), "The inbox's name. With it, the first frame may open the session, and a refusal is an `error` frame.")
-            .query("resume", any_text(), "A returning visitor's conversation, or `any`. Without it, an overloaded node takes the visitor for a new one."),
+            .query("resume", any_text(), "A returning visitor's conversation, or `any`. Without it, an overloaded node takes the visitor for a new one.")
+            .query("called", any_text(), "`1`, as the last parameter, if the waiting line has called this visitor."),
         socket("/v1/desk/ws", "deskSocket", "Open the agent desk WebSocket"),
     ]
+}
+
+fn waiting_line() -> RefOr<Schema> {
+    extensible(&["now_ms", "turn_ms", "head_start_ms"].map(|name| (name, true, integer(0, u64::MAX))))
 }
 
 /// The document of this crate's routes.

@@ -11,6 +11,7 @@ use crate::json::Object;
 use crate::problem::{Problem, clip};
 use crate::recheck::Recheck;
 use crate::request::{Reply, bearer, body, json, parameters};
+use crate::shared::inboxes::LiveInbox;
 use crate::shared::{Shared, admit};
 use crate::socket::{self, Sse};
 use crate::video::http::Caller;
@@ -126,17 +127,18 @@ pub(crate) async fn typing(State(web): State<Arc<WebService>>, headers: HeaderMa
     Ok(StatusCode::NO_CONTENT.into_response())
 }
 
+/// The inbox of a query that has only `inbox`.
+pub(super) fn named_inbox(shared: &Shared, headers: &HeaderMap, query: Option<&str>) -> Result<Arc<LiveInbox>, Problem> {
+    let origin = shared.any_inbox_allows(headers)?;
+    let name = query.and_then(|query| unescape(query.strip_prefix("inbox=")?)).filter(|name| name.len() <= SHORT_BYTES_MAX);
+    let name = name.ok_or_else(|| Problem::parameter("inbox", "inbox is missing: add ?inbox=NAME"))?;
+    find_inbox(shared, &name, origin.as_deref())
+}
+
 /// `GET /v1/web/inbox?inbox=name`: what a page needs before it opens a conversation. No token.
 pub(crate) async fn inbox(State(web): State<Arc<WebService>>, headers: HeaderMap, RawQuery(raw): RawQuery) -> Reply {
     let shared = &*web.shared;
-    let origin = shared.any_inbox_allows(&headers)?;
-    let missing = || Problem::parameter("inbox", "inbox is missing: add ?inbox=NAME");
-    let (field, name) = raw.as_deref().and_then(|raw| raw.split_once('=')).ok_or_else(missing)?;
-    if field != "inbox" {
-        return Err(missing());
-    }
-    let name = unescape(name).filter(|name| name.len() <= SHORT_BYTES_MAX).ok_or_else(missing)?;
-    let live = find_inbox(shared, &name, origin.as_deref())?;
+    let live = named_inbox(shared, &headers, raw.as_deref())?;
     let (inbox, email_replies) = (&live.inbox, live.mails_replies);
     let (verified_only, file_bytes_max) = (inbox.verified_only, shared.file_bytes_max());
     let brand = &live.brand;

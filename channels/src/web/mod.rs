@@ -18,6 +18,7 @@ pub(crate) mod session;
 pub(crate) mod sign_in;
 pub(crate) mod transcript_mail;
 pub(crate) mod updates;
+pub(crate) mod waiting_line;
 
 pub use frame::{ClientFrame, CustomerAct, ServerFrame, Submission};
 pub use machine::{Act, Admission, Machine};

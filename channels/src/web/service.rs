@@ -224,6 +224,7 @@ impl Running for Arc<WebService> {
             .route("/v1/web/typing", post(http::typing))
             .route("/v1/web/video", post(http::video))
             .route("/v1/web/inbox", get(http::inbox))
+            .route("/v1/web/waiting_line", get(super::waiting_line::no_line))
             .route("/v1/web/logo", get(http::logo))
             .route("/v1/web/agent", get(agents::agent))
             .route("/v1/web/email_transcript", post(transcript_mail::email_transcript))

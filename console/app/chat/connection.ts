@@ -10,9 +10,10 @@ import { isReply, lastOf, stageOf } from "./contact";
 import { type Frame, listen, post } from "./fallback";
 import { proposeVisitor } from "./identity";
 import type { Body, CommandType } from "./outbox";
-import { credentials, failureOf, forgetToken, hasFreshToken, openSession, session, socketQuery, takeSession, web } from "./session";
+import { credentials, failureOf, forgetToken, hasFreshToken, maySkipLine, openSession, session, socketQuery, takeSession, web } from "./session";
 import { moveToRegion, site, tellSite } from "./site";
 import { face, isPutOff, items, nameAgent, newest, outbox, position, stage, typist } from "./state";
+import { checkTurn } from "./waiting-line";
 
 /** Of so many attempts in a row, one does without a WebSocket. */
 const FALLBACK_EVERY = 3;
@@ -26,6 +27,8 @@ const TYPING_SHOWN_MS = 5_000;
 const isPolling = signal(false);
 let isWanted = false;
 let attempts = 0;
+/** The waiting line has called this visitor. */
+let isCalled = false;
 /** A node of an older release was met, which takes only a token in its `hello`. */
 let hasMetOlderNode = false;
 /** This connection may open the session, and is told availability and agents' names. */
@@ -40,7 +43,7 @@ let typingTimer: number | undefined;
 let typedAt = -TYPING_EVERY_MS;
 let seenReply = 0;
 
-const address = (): string => `${base}v1/web/ws${getsUpdates ? `?${socketQuery()}` : ""}`;
+const address = (): string => `${base}v1/web/ws${getsUpdates ? `?${socketQuery()}${isCalled ? "&called=1" : ""}` : ""}`;
 
 /** The connection names the agents of the items after this one. */
 export const namesToldAfter = signal(Infinity);
@@ -71,6 +74,7 @@ function endFallback(): void {
 
 async function hello(): Promise<object | null> {
   if (!isWanted) return null;
+  isCalled = !maySkipLine() && (await checkTurn());
   endFallback();
   attempts += 1;
   const usesSocket = attempts % FALLBACK_EVERY > 0;

@@ -2,17 +2,22 @@
 
 import { anonymous, ApiError, client, type Schemas } from "../api/client";
 import type { HelloFailure } from "../lib/link";
+import { stageOf } from "./contact";
 import { adoptAnonymousChat, anonymousSaved, choose, forgetProposals, others, proposedVisitor, proposeVisitor } from "./identity";
 import { inbox, site } from "./site";
-import { conversation, newest, saved } from "./state";
+import { conversation, items, newest, saved } from "./state";
+import { leaveLine } from "./waiting-line";
 
 /** A token is renewed once this share of its life has passed. */
 const RENEW_AT = 0.8;
 /** A refused customer may open a contact on another device meanwhile. Every so many attempts let the node look for it. */
 const LOOK_EVERY = 4;
+/** For the same reason, they leave the waiting line for one attempt after this long. */
+const LOOK_AFTER_MS = 60_000;
 
 /** Since the last session. */
 let refusals = 0;
+let refusedAt = 0;
 /** The visitor that the browser had stored when this tab last asked for a session. */
 let visitorAtRequest: string | undefined;
 
@@ -49,9 +54,20 @@ export function socketQuery(): URLSearchParams {
   return new URLSearchParams({ inbox, ...(resume && { resume }) });
 }
 
+/** Whether the customer is admitted, or may have an open contact. */
+export function maySkipLine(): boolean {
+  if (hasFreshToken() || !["none", "ended"].includes(stageOf(items.peek()))) return true;
+  if (!site.peek().visitor.identity && !socketQuery().has("resume")) return false;
+  if (refusals && performance.now() - refusedAt > LOOK_AFTER_MS) refusals = 0;
+  return !refusals;
+}
+
 /** What a refused session means for the connection. */
 export function failureOf(status: number, after?: number): HelloFailure {
-  if (status === 503) refusals += 1;
+  if (status === 503) {
+    refusals += 1;
+    refusedAt = performance.now();
+  }
   if (![429, 503].includes(status)) return { final: status < 500 };
   proposeVisitor();
   return { state: "busy", after };
@@ -60,6 +76,7 @@ export function failureOf(status: number, after?: number): HelloFailure {
 /** False if the session is of another conversation. The page then loads again. */
 export function takeSession(opened: OpenedSession): boolean {
   refusals = 0;
+  leaveLine();
   if (opened.visitor) {
     const stored = saved.get("visitor");
     if (stored && stored !== visitorAtRequest && stored !== opened.visitor) {

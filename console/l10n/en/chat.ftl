@@ -11,6 +11,7 @@ state-reconnecting = Connection lost. Reconnecting…
 state-offline = You are offline. Your messages will be sent later.
 state-stale = Still no connection. Your messages will be sent later.
 state-busy = We are very busy. This page will try again shortly.
+state-in-line = We are very busy. You are in line, and what you write will be sent when it is your turn.
 state-refused = This chat is not available.
 waiting = You are in the queue
 waiting-position = You are number { $position } of { $waiting } in the queue

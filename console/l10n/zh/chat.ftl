@@ -11,6 +11,7 @@ state-reconnecting = 连接中断，正在重连…
 state-offline = 您已离线，消息将在联网后发送。
 state-stale = 仍未连接，消息将在联网后发送。
 state-busy = 当前咨询人数较多，稍后将自动重试。
+state-in-line = 当前咨询人数较多，正在排队接入。您的消息将在接入后自动发送。
 state-refused = 在线客服暂时不可用。
 waiting = 正在排队
 waiting-position = 您排在第 { $position } 位，共 { $waiting } 人

@@ -21,6 +21,8 @@ const REQUESTS: &str =
 enum Fault {
     /// It refuses a chat's socket, as an overloaded node does.
     Busy,
+    /// It has a waiting line whose turn does not come.
+    Line,
     /// It ignores the socket's query, as an older release does.
     Older,
     /// It does not serve the Chinese texts.
@@ -64,6 +66,11 @@ async fn relay(
                         page.write_all(&[&down[..head], &[0x81, error.len() as u8], error, &[0x88, 2, 0x03, 0xf5]].concat()).await?;
                         return tokio::io::copy(&mut page, &mut tokio::io::sink()).await.map(drop);
                     }
+                    Some(Fault::Line) if request.starts_with(b"GET /v1/web/waiting_line?") => {
+                        let body = r#"{"line":{"now_ms":5001,"turn_ms":5000,"head_start_ms":0}}"#;
+                        let head = format!("HTTP/1.1 200 OK\r\ncontent-type: application/json\r\ncontent-length: {}", body.len());
+                        page.write_all(format!("{head}\r\n\r\n{body}").as_bytes()).await?;
+                    }
                     Some(Fault::Older) if is_socket => {
                         node.write_all(String::from_utf8_lossy(request).replacen("?inbox=", "?other=", 1).as_bytes()).await?;
                     }
@@ -104,7 +111,7 @@ async fn a_chat_needs_one_socket_outlasts_a_refused_contact_and_works_with_an_ol
     takes(&mut agent).await;
     let is_named = format!("{LIVE} && {}", says(".chat-availability", "Lin"));
     browser.until(&is_named).await;
-    assert_eq!(browser.ask(REQUESTS).await, json!(["/v1/web/inbox"]));
+    assert_eq!(browser.ask(REQUESTS).await, json!(["/v1/web/inbox", "/v1/web/waiting_line"]));
 
     is_older.store(true, Ordering::SeqCst);
     browser.reload().await;
@@ -136,6 +143,28 @@ async fn a_refused_page_says_so_and_comes_back_after_the_named_delay() {
     browser.until("document.querySelector('main').dataset.stage === 'waiting'").await;
     let (first, second) = (times.try_recv().expect("a request"), times.try_recv().expect("another"));
     assert!(second - first >= Duration::from_secs(2), "it asked again after {:?}", second - first);
+    browser.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_visitor_waits_in_line_without_a_socket_keeps_their_text_and_does_not_wait_again() {
+    let node = Node::start().await;
+    let (base, has_line, mut sockets) = relay_before(&node, Fault::Line).await;
+    let browser = Browser::start(800, 800, AWAKE).await;
+    browser.go(&format!("{base}/chat/?inbox=shop&lang=en")).await;
+    browser.until(&says(".link", "You are in line")).await;
+    browser.keys("#field", &format!("Hello{ENTER}")).await;
+    browser.reload().await;
+    browser.until(&format!("{} && {}", says(".link", "You are in line"), says("ol", "Hello"))).await;
+    assert!(sockets.try_recv().is_err());
+
+    has_line.store(false, Ordering::SeqCst);
+    let is_sent = format!("{LIVE} && document.querySelector('ol [data-n][data-kind=customer]')");
+    browser.until(&is_sent).await;
+    has_line.store(true, Ordering::SeqCst);
+    browser.reload().await;
+    browser.until(&is_sent).await;
+    assert_eq!(shown(&browser).await.into_iter().map(|(.., text)| text).collect::<Vec<_>>(), ["Hello"]);
     browser.end().await;
 }
 

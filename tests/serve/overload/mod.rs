@@ -233,6 +233,22 @@ fn a_refusal_before_the_http_server_ends_the_connection_cleanly() {
 }
 
 #[test]
+fn a_request_that_comes_late_is_still_refused_before_the_http_server() {
+    let shop = Shop::start();
+    let _hog = shop.hog();
+    let request = Request::new("a", "POST", "/v1/web/sessions").body(r#"{"inbox":"shop"}"#).to_bytes();
+    until("an early refusal", || {
+        let mut stream = TcpStream::connect(shop.address()).expect("it listens");
+        // Connections are accepted in order, so the first was silent when the node took it.
+        shop.exhaust("vip");
+        stream.write_all(&request).expect("sent");
+        let mut head = [0; 1_024];
+        let length = stream.read(&mut head).expect("an answer");
+        String::from_utf8_lossy(&head[..length]).contains("connection: close").then_some(())
+    });
+}
+
+#[test]
 fn a_node_refuses_under_its_own_tls() {
     let shop = Shop::with(TLS);
     let _hog = shop.hog();
@@ -254,6 +270,38 @@ fn nginx_passes_refusals_on_and_serves_the_chat_page_by_itself() {
     assert_eq!(statuses(), ["200"; 4]);
     shop.runtime.block_on(shop.server.drain()).expect("it stops");
     assert_eq!(statuses(), ["200", "200", "200", "502"]);
+}
+
+#[test]
+fn an_overloaded_inbox_has_a_waiting_line_which_nginx_answers_for() {
+    let (shop, mut nginx) = (Shop::start(), Nginx::under(""));
+    nginx.start(EXAMPLE, &shop.address());
+    let line_at = |base: &str, inbox: &str| {
+        let text = curl(nginx.dir.path(), &format!("{base}/v1/web/waiting_line?inbox={inbox}"), &[]);
+        serde_json::from_str::<serde_json::Value>(&text).expect("JSON")
+    };
+    let node = shop.server.base();
+    assert_eq!(line_at(&node, "shop"), json!({}));
+    assert_eq!(line_at(&node, "nobody")["type"], "/problems/unknown-inbox");
+
+    let hog = shop.hog();
+    let line = until("a line", || {
+        shop.exhaust("vip");
+        line_at(&nginx.base, "shop").get("line").cloned()
+    });
+    let time = |name: &str| line[name].as_u64().expect(name);
+    assert!(time("turn_ms") <= time("now_ms") && time("head_start_ms") > 0, "{line}");
+    assert_eq!([line_at(&node, "vip"), line_at(&node, "quiet")], [json!({}), json!({})]);
+    until("two answers with one time, from nginx's cache", || {
+        shop.exhaust("vip");
+        let first = line_at(&nginx.base, "shop");
+        (first.get("line").is_some() && first == line_at(&nginx.base, "shop")).then_some(())
+    });
+    shop.exhaust("vip");
+    assert!(shop.socket("?inbox=shop&called=1", true).is_some(), "the node's limit still decides");
+
+    hog.abort();
+    until("the line to end", || (line_at(&nginx.base, "shop") == json!({})).then_some(()));
 }
 
 #[test]

@@ -11,6 +11,7 @@
 //! So a burst empties its own tenant's bucket before any delay is measured, and only those who cause an overload feel the limit dip.
 
 use super::capacity::{Estimate, Estimator, RECENT_S, Reading};
+use super::waiting_line::Pressure;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tidegate_model::{Millis, TenantId};
@@ -176,6 +177,13 @@ impl Limiter {
             ..share.counts
         };
         self.shares.iter().map(|(tenant, share)| (*tenant, counts(share))).collect()
+    }
+
+    /// `None` while the node does not limit.
+    pub fn pressure(&self, tenant: TenantId) -> Option<Pressure> {
+        let share = self.shares.get(&tenant).filter(|_| self.is_limiting())?;
+        let capacity = self.terms.rate(share, |rates| rates.capacity);
+        Some(Pressure { capacity, demand: share.demand, is_over: share.over_s > 0.0 })
     }
 
     /// Counts a refusal and returns its delay, if the tenant has no token for this customer.

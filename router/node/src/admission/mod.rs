@@ -1,16 +1,19 @@
 //! Admission control: refuses new customers while the node is late, so that agents and admitted customers keep their service.
 //!
 //! A thread measures how long a task waits for the runtime, and the ports measure how long an input waits for its answer.
-//! `capacity` turns both into a rate, and `limiter` divides it among the tenants. [`Admission::start`] starts it, and
-//! `Cells::admit_with` puts it behind `Ingress::admit`. Nothing here is logged or reaches a routing decision.
+//! `capacity` turns both into a rate, and `limiter` divides it among the tenants. `waiting_line` lets web visitors wait
+//! outside the node. [`Admission::start`] starts it, and `Cells::admit_with` puts it behind `Ingress::admit`. Nothing here is logged
+//! or reaches a routing decision.
 
 mod capacity;
 mod limiter;
 #[cfg(test)]
 mod model;
 mod probe;
+mod waiting_line;
 
 pub use limiter::TenantCounts;
+pub use waiting_line::Turn;
 
 use limiter::Limiter;
 use parking_lot::{Mutex, RwLock};
@@ -22,6 +25,7 @@ use std::time::{Duration, Instant};
 use tidegate_cell::gauge::Gauges;
 use tidegate_model::{AccountId, Millis, TenantId};
 use tokio::runtime::Handle;
+use waiting_line::WaitingLines;
 
 /// The time between two probes of the runtime.
 const PROBE_EVERY: Duration = Duration::from_millis(25);
@@ -79,6 +83,8 @@ impl Default for AdmissionConfig {
 pub struct Admission {
     config: AdmissionConfig,
     limiter: Mutex<Limiter>,
+    /// Locked after `limiter`.
+    lines: Mutex<WaitingLines>,
     priority_accounts: RwLock<BTreeSet<(TenantId, AccountId)>>,
     is_limiting: AtomicBool,
     inputs: Arc<Probe>,
@@ -97,8 +103,17 @@ impl Admission {
         let limiter = Limiter::new(weights, config.min_per_second, config.enabled).into();
         let (is_limiting, inputs, network, runtime_delay_us, input_delay_us) = Default::default();
         let priority_accounts = RwLock::new(config.priority_accounts.clone());
-        let admission =
-            Arc::new(Self { config, limiter, priority_accounts, is_limiting, inputs, network, runtime_delay_us, input_delay_us });
+        let admission = Arc::new(Self {
+            config,
+            limiter,
+            lines: Mutex::default(),
+            priority_accounts,
+            is_limiting,
+            inputs,
+            network,
+            runtime_delay_us,
+            input_delay_us,
+        });
         let export = |name, help, read: fn(&Self) -> u64| {
             let admission = Arc::downgrade(&admission);
             gauges.export(name, help, move || admission.upgrade().map_or(0, |admission| read(&admission)));
@@ -157,6 +172,20 @@ impl Admission {
         self.limiter.lock().reserve(tenant, self.has_priority(tenant, account))
     }
 
+    /// How far an inbox's waiting line has come, if it has one. A priority account never has.
+    pub fn turn(&self, tenant: TenantId, account: AccountId) -> Option<Turn> {
+        if self.has_priority(tenant, account) {
+            return None;
+        }
+        let pressure = self.limiter.lock().pressure(tenant);
+        self.lines.lock().turn((tenant, account), pressure)
+    }
+
+    /// Counts an attempt of a visitor whose turn has come. These attempts set the line's pace.
+    pub fn count_called(&self, tenant: TenantId, account: AccountId) {
+        self.lines.lock().count_attempt((tenant, account));
+    }
+
     /// Every tenant's counts.
     pub fn counts(&self) -> Vec<(TenantId, TenantCounts)> {
         self.limiter.lock().counts()
@@ -194,6 +223,7 @@ impl Admission {
             let mut limiter = self.limiter.lock();
             limiter.set_clustered(round_trip.is_some());
             limiter.tick(elapsed, filter.read(elapsed, runtime, input));
+            self.lines.lock().tick(elapsed, |tenant| limiter.pressure(tenant));
             limiter.is_limiting()
         };
         match (self.is_limiting.swap(is_limiting, Relaxed), is_limiting) {

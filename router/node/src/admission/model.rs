@@ -2,9 +2,10 @@
 
 use super::capacity::Reading;
 use super::limiter::Limiter;
+use super::waiting_line::{Turn, WaitingLines};
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
-use tidegate_model::TenantId;
+use tidegate_model::{AccountId, TenantId};
 
 const TICKS_PER_SECOND: u32 = 20;
 const TICK: Duration = Duration::from_millis(50);
@@ -241,4 +242,133 @@ fn the_retries_of_a_large_crowd_are_spread_over_half_a_minute() {
     let delays: Vec<u64> = (0..1_000).filter_map(|_| node.limiter.admit(TenantId(1), false).err()).map(|delay| delay.0).collect();
     assert_eq!(node.refused(1) - before, delays.len() as u64);
     assert_eq!(delays.into_iter().map(|ms| ms / 1_000).collect::<BTreeSet<_>>(), (1..30).collect());
+}
+
+const INBOX: (TenantId, AccountId) = (TenantId(1), AccountId(1));
+
+#[derive(Clone, Copy)]
+struct Visitor {
+    arrived_s: f64,
+    place_s: Option<f64>,
+}
+
+/// Visitors who wait as the chat page does, behind a proxy that keeps the turn for a second and a half.
+struct Crowd {
+    node: Node,
+    lines: WaitingLines,
+    /// Those who act in each of the next ticks.
+    due: VecDeque<Vec<Visitor>>,
+    ticks: u32,
+    random: u64,
+    cached: Option<(f64, Turn)>,
+    patience_s: f64,
+    attempts: u32,
+    /// When the admitted visitors arrived, in the order of admission.
+    admitted: Vec<f64>,
+}
+
+impl Crowd {
+    fn new(patience_s: f64) -> Self {
+        let due = vec![Vec::new(); 700].into();
+        let node = Node::new(&[1, 1], 3);
+        Self {
+            node,
+            lines: WaitingLines::default(),
+            due,
+            ticks: 0,
+            random: 1,
+            cached: None,
+            patience_s,
+            attempts: 0,
+            admitted: Vec::new(),
+        }
+    }
+
+    /// Above 0, and at most 1.
+    fn uniform(&mut self) -> f64 {
+        self.random = self.random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+        ((self.random >> 11) + 1) as f64 / (1_u64 << 53) as f64
+    }
+
+    /// The pause before the visitor's next step, unless they were admitted.
+    fn step(&mut self, visitor: &mut Visitor) -> Option<f64> {
+        if let Some((at_s, turn)) = self.cached {
+            let drawn_s = at_s + turn.head_start.as_secs_f64() * self.uniform().ln();
+            let early_s = *visitor.place_s.get_or_insert(drawn_s) - (at_s - turn.delay.as_secs_f64());
+            if early_s > 0.0 {
+                return Some(early_s.clamp(1.0, 15.0) * (0.75 + self.uniform() / 2.0));
+            }
+            self.lines.count_attempt(INBOX);
+        }
+        self.attempts += 1;
+        let refusal = self.node.limiter.admit(INBOX.0, false).err();
+        self.admitted.extend(refusal.is_none().then_some(visitor.arrived_s));
+        refusal.map(|delay| delay.0 as f64 / 1e3)
+    }
+
+    /// `others` attempt without waiting in each tick. Returns the part of the CPU that was used.
+    fn run(&mut self, seconds: u32, arrivals: u32, others: u32) -> f64 {
+        self.attempts = 0;
+        self.admitted.clear();
+        let mut busy = 0.0;
+        for _ in 0..seconds * TICKS_PER_SECOND {
+            let now_s = f64::from(self.ticks) * TICK.as_secs_f64();
+            if self.ticks.is_multiple_of(30) {
+                self.cached = self.lines.turn(INBOX, self.node.limiter.pressure(INBOX.0)).map(|turn| (now_s, turn));
+            }
+            let before = self.node.limiter.counts()[0].1;
+            let mut visitors = self.due.pop_front().expect("a tick");
+            self.due.push_back(Vec::new());
+            visitors.extend((0..arrivals).map(|_| Visitor { arrived_s: now_s, place_s: None }));
+            for mut visitor in visitors {
+                if now_s - visitor.arrived_s <= self.patience_s
+                    && let Some(pause_s) = self.step(&mut visitor)
+                {
+                    self.due[(pause_s / TICK.as_secs_f64()) as usize].push(visitor);
+                }
+            }
+            for _ in 0..others {
+                let _refusal = self.node.limiter.admit(INBOX.0, false);
+            }
+            assert!(self.node.limiter.admit(TenantId(2), false).is_ok());
+            let after = self.node.limiter.counts()[0].1;
+            busy += self.node.work((after.admitted - before.admitted) as u32 + 1, (after.refused - before.refused) as u32);
+            self.lines.tick(TICK, |tenant| self.node.limiter.pressure(tenant));
+            self.ticks += 1;
+        }
+        assert!(self.lines.turn((TenantId(2), AccountId(2)), self.node.limiter.pressure(TenantId(2))).is_none());
+        busy / f64::from(seconds * TICKS_PER_SECOND)
+    }
+}
+
+#[test]
+fn a_waiting_line_keeps_a_flood_away_and_the_node_busy_however_patient_visitors_are() {
+    for (times, patience_s) in [(2, 600.0), (4, 5.0), (10, 0.0), (10, 5.0), (10, 30.0), (10, 600.0), (40, 10.0)] {
+        let mut crowd = Crowd::new(patience_s);
+        crowd.run(30, times * CAPACITY, 0);
+        crowd.run(60, times * CAPACITY, 0);
+        let contacts = f64::from(60 * TICKS_PER_SECOND * CAPACITY);
+        let goodput = crowd.admitted.len() as f64 / contacts;
+        let attempts = f64::from(crowd.attempts) / contacts;
+        assert!(goodput > 0.85 && attempts < 3.0, "{times}x, {patience_s} s: {goodput}, {attempts}");
+    }
+}
+
+#[test]
+fn a_waiting_line_serves_earlier_visitors_first_then_everybody_and_ends() {
+    let mut crowd = Crowd::new(f64::INFINITY);
+    crowd.run(120, 4 * CAPACITY, 0);
+    let first = crowd.admitted.len();
+    let overtakers = crowd.admitted.iter().filter(|arrived_s| **arrived_s > 70.0).count();
+    assert!(overtakers * 20 < first, "{overtakers} of {first}");
+    crowd.run(480, 0, 0);
+    assert_eq!(first + crowd.admitted.len(), (120 * TICKS_PER_SECOND * 4 * CAPACITY) as usize);
+    assert!(crowd.cached.is_none());
+}
+
+#[test]
+fn attempts_from_outside_a_waiting_line_do_not_stop_it() {
+    let mut crowd = Crowd::new(f64::INFINITY);
+    crowd.run(90, CAPACITY / 10, 5 * CAPACITY);
+    assert!(crowd.cached.is_some_and(|(_, turn)| turn.delay < Duration::from_secs(1)), "{:?}", crowd.cached);
 }

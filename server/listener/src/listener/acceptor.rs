@@ -1,11 +1,15 @@
 //! Takes connections from the kernel's queue fast enough for a surge, and hands on those that the [`Screen`] lets pass.
 //!
 //! A full queue drops the connections of admitted customers along with the newcomers'. So the queue is as long as the system allows,
-//! and is emptied in long turns. A refused connection is never registered with the runtime.
+//! and the acceptor may take half of a busy thread. A connection whose request is there is refused without being registered with
+//! the runtime.
 
 use super::connection::FirstRead;
 use super::screen::{Screen, Screened};
-use std::collections::VecDeque;
+use super::socket::accept;
+use futures_util::StreamExt;
+use futures_util::future::BoxFuture;
+use futures_util::stream::FuturesUnordered;
 use std::io;
 use std::net::{self, SocketAddr};
 use std::os::fd::OwnedFd;
@@ -14,17 +18,16 @@ use tokio::io::Interest;
 use tokio::io::unix::AsyncFd;
 use tokio::net::{TcpListener, TcpSocket, TcpStream, lookup_host};
 use tokio::task::{unconstrained, yield_now};
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, sleep, timeout};
 
 /// The kernel lowers it to `net.core.somaxconn`.
 const BACKLOG: u32 = 65_535;
-/// Connections taken before other tasks get their turn. Tokio's own 128 do not keep up while a round of all tasks takes 20 ms.
-const TURN: u32 = 1_024;
-/// How long a silent connection is held before it is screened again.
-const SCREEN_AGAIN: Duration = Duration::from_millis(10);
-/// After so many tries it takes the usual way: browsers open connections before they need them. A busy proxy may take tens
-/// of milliseconds to send its request.
-const TRIES_MAX: u32 = 12;
+/// The acceptor's turn is as long as it has just waited for other tasks, within these limits. A shorter one would not keep up with a
+/// surge while a round of all tasks is slow, and a longer one would delay agents.
+const TURN_LEAST: Duration = Duration::from_millis(2);
+const TURN_MOST: Duration = Duration::from_millis(20);
+/// A connection that is silent for so long takes the usual way: browsers open connections before they need them.
+const SILENCE_MAX: Duration = Duration::from_secs(1);
 /// The pause after an error such as a lack of descriptors.
 const PAUSE: Duration = Duration::from_millis(100);
 
@@ -43,15 +46,15 @@ pub async fn bind(address: &str) -> io::Result<TcpListener> {
 struct Arrival {
     stream: net::TcpStream,
     address: SocketAddr,
-    tries: u32,
+    has_waited: bool,
 }
 
 pub(super) struct Acceptor {
     listener: AsyncFd<net::TcpListener>,
     screen: Option<Screen>,
-    /// Silent connections, each with the time of its next screening.
-    silent: VecDeque<(Instant, Arrival)>,
-    taken: u32,
+    /// Connections that wait for their first bytes.
+    silent: FuturesUnordered<BoxFuture<'static, io::Result<Arrival>>>,
+    turn_ends: Instant,
 }
 
 impl Acceptor {
@@ -62,7 +65,7 @@ impl Acceptor {
         socket.set_nodelay(true)?;
         #[expect(deprecated, reason = "sound for a type that owns its descriptor; the replacement is unsafe")]
         let listener = AsyncFd::with_interest(net::TcpListener::from(OwnedFd::from(socket)), Interest::READABLE)?;
-        Ok(Self { listener, screen, silent: VecDeque::new(), taken: 0 })
+        Ok(Self { listener, screen, silent: FuturesUnordered::new(), turn_ends: Instant::now() })
     }
 
     pub(super) fn local_addr(&self) -> io::Result<SocketAddr> {
@@ -72,11 +75,12 @@ impl Acceptor {
     /// The next connection to serve, with the bytes that were read from it. Meanwhile it holds at most `room` silent ones.
     pub(super) async fn next(&mut self, room: u64) -> (TcpStream, SocketAddr, FirstRead) {
         loop {
-            self.taken = (self.taken + 1) % TURN;
-            if self.taken == 0 {
+            let now = Instant::now();
+            if now >= self.turn_ends {
                 yield_now().await;
+                self.turn_ends = Instant::now() + now.elapsed().clamp(TURN_LEAST, TURN_MOST);
             }
-            let Arrival { stream, address, tries } = match unconstrained(self.arrival()).await {
+            let Arrival { stream, address, has_waited } = match unconstrained(self.arrival()).await {
                 Ok(arrival) => arrival,
                 Err(error) if error.kind() == io::ErrorKind::ConnectionAborted => continue,
                 Err(error) => {
@@ -90,8 +94,8 @@ impl Acceptor {
                 None => Screened::Passed(stream, FirstRead::default()),
             };
             let (stream, read) = match screened {
-                Screened::Silent(stream) if tries < TRIES_MAX && (self.silent.len() as u64) < room => {
-                    self.silent.push_back((Instant::now() + SCREEN_AGAIN, Arrival { stream, address, tries: tries + 1 }));
+                Screened::Silent(stream) if !has_waited && (self.silent.len() as u64) < room => {
+                    self.silent.push(Box::pin(wait_for_request(stream, address)));
                     continue;
                 }
                 Screened::Silent(stream) => (stream, FirstRead::default()),
@@ -104,24 +108,23 @@ impl Acceptor {
         }
     }
 
-    /// A silent connection that is due, or else a new one.
+    /// A connection that is silent no more, or else a new one.
     async fn arrival(&mut self) -> io::Result<Arrival> {
-        let accept = |listener: &net::TcpListener| {
-            let (stream, address) = listener.accept()?;
-            stream.set_nonblocking(true)?;
-            Ok(Arrival { stream, address, tries: 1 })
-        };
-        loop {
-            if let Some((_, arrival)) = self.silent.pop_front_if(|(due, _)| *due <= Instant::now()) {
-                return Ok(arrival);
-            }
-            let accepted = self.listener.async_io(Interest::READABLE, accept);
-            let Some((due, _)) = self.silent.front() else { return accepted.await };
-            if let Ok(accepted) = timeout_at(*due, accepted).await {
-                return accepted;
+        tokio::select! {
+            biased;
+            Some(arrival) = self.silent.next() => arrival,
+            accepted = self.listener.async_io(Interest::READABLE, accept) => {
+                accepted.map(|(stream, address)| Arrival { stream, address, has_waited: false })
             }
         }
     }
+}
+
+async fn wait_for_request(stream: net::TcpStream, address: SocketAddr) -> io::Result<Arrival> {
+    #[expect(deprecated, reason = "sound for a type that owns its descriptor; the replacement is unsafe")]
+    let stream = AsyncFd::with_interest(stream, Interest::READABLE)?;
+    drop(timeout(SILENCE_MAX, stream.readable()).await);
+    Ok(Arrival { stream: stream.into_inner(), address, has_waited: true })
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ mod proxy;
 mod readiness;
 mod screen;
 mod service;
+mod socket;
 mod stream;
 
 pub use acceptor::bind;

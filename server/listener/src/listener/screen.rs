@@ -3,9 +3,12 @@
 //! [`Screen::pass`] reads a plain connection's first request right after `accept`, so that no task or HTTP state is created for it.
 //! [`Screen::check`] gets every other request: later ones, those under TLS, and those that arrive in pieces. Both refuse only an
 //! anonymous visitor who has no open contact. The rest go to their handlers, which ask admission control too.
+//!
+//! It also answers for an inbox's waiting line, and counts the visitors whom that line has called.
 
 use super::PROBLEM_JSON;
 use super::connection::{Client, FirstRead};
+use super::socket::send_last;
 use axum::body::{Body, HttpBody, to_bytes};
 use axum::extract::Request;
 use axum::http::{HeaderValue, Method, StatusCode, Version, header};
@@ -13,10 +16,11 @@ use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use std::borrow::Cow;
-use std::io::{self, Read, Write};
+use std::io::{self, Read};
 use std::net::TcpStream;
 use std::ops::ControlFlow::{self, Break, Continue};
 use std::sync::Arc;
+use std::time::{SystemTime, UNIX_EPOCH};
 use tidegate_channels::ids;
 use tidegate_channels::internal::{Inboxes, derive_accept_key, percent_decode_str};
 use tidegate_channels::problem::Problem;
@@ -29,6 +33,9 @@ use tidegate_router::node::Cells;
 const REQUEST_BYTES_MAX: usize = 4_096;
 const SESSIONS: &str = "/v1/web/sessions";
 const SOCKET: &str = "/v1/web/ws";
+const WAITING_LINE: &str = "/v1/web/waiting_line";
+/// The end of a socket's address, if a waiting line has called the visitor.
+const CALLED: &str = "&called=1";
 /// A WebSocket's close frame with the code 1013, "try again later".
 const TRY_LATER: [u8; 4] = [0x88, 2, 0x03, 0xF5];
 
@@ -50,7 +57,7 @@ struct Visitor<'a> {
 #[derive(Debug, PartialEq)]
 enum Wanted<'a> {
     Session,
-    Socket { key: &'a [u8] },
+    Socket { target: &'a str, key: &'a [u8] },
 }
 
 /// What became of a new, non-blocking connection.
@@ -92,7 +99,16 @@ impl Screen {
 
     /// Answers a request that admission control would refuse, and hands any other back.
     pub(super) async fn check(&self, request: Request, client: &Client) -> ControlFlow<Response, Request> {
-        if client.take_screened() || !self.admission.is_limiting() {
+        if client.take_screened() {
+            return Continue(request);
+        }
+        if let Some(response) = self.waiting_line(&request) {
+            return Break(response);
+        }
+        if let Some(target) = request.uri().path_and_query() {
+            self.count_if_called(target.as_str());
+        }
+        if !self.admission.is_limiting() {
             return Continue(request);
         }
         let is_short = request.body().size_hint().upper().is_some_and(|length| length <= REQUEST_BYTES_MAX as u64);
@@ -109,6 +125,30 @@ impl Screen {
         match self.refuse_upgrade(&request, client) {
             Some(response) => Break(response),
             None => Continue(request),
+        }
+    }
+
+    /// `None` for another request, and for an inbox without a line.
+    fn waiting_line(&self, request: &Request) -> Option<Response> {
+        let query = request.uri().query().filter(|_| request.uri().path() == WAITING_LINE && request.method() == Method::GET)?;
+        let (tenant, account) = self.inboxes.account(&unescape(query.strip_prefix("inbox=")?)?)?;
+        let turn = self.admission.turn(tenant, account)?;
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).ok()?;
+        let [now_ms, turn_ms, head_start_ms] = [now, now.saturating_sub(turn.delay), turn.head_start].map(|time| time.as_millis());
+        let body = format!(r#"{{"line":{{"now_ms":{now_ms},"turn_ms":{turn_ms},"head_start_ms":{head_start_ms}}}}}"#);
+        let headers = [
+            (header::CONTENT_TYPE, "application/json"),
+            (header::CACHE_CONTROL, "max-age=1"),
+            (header::ACCESS_CONTROL_ALLOW_ORIGIN, "*"),
+        ];
+        Some((headers, body).into_response())
+    }
+
+    fn count_if_called(&self, target: &str) {
+        if let Some((inbox, _)) = target.strip_suffix(CALLED).and_then(socket_query)
+            && let Some((tenant, account)) = self.inboxes.account(&inbox)
+        {
+            self.admission.count_called(tenant, account);
         }
     }
 
@@ -142,6 +182,9 @@ impl Screen {
         let bytes = &buffer[..length];
         let request = first_request(bytes);
         let is_screened = request.is_some();
+        if let Some((_, Wanted::Socket { target, .. })) = request {
+            self.count_if_called(target);
+        }
         let response = match request.and_then(|(visitor, wanted)| Some((wanted, self.refuse(&visitor)?))) {
             None => return Ok(Screened::Passed(stream, FirstRead { bytes: bytes.to_vec(), is_screened })),
             Some((Wanted::Session, retry_after)) => {
@@ -153,13 +196,13 @@ impl Screen {
                 )
                 .into_bytes()
             }
-            Some((Wanted::Socket { key }, retry_after)) => {
+            Some((Wanted::Socket { key, .. }, retry_after)) => {
                 let head =
                     b"HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: websocket\r\nsec-websocket-accept: ";
                 [&head[..], derive_accept_key(key).as_bytes(), b"\r\n\r\n", &closing_frames(retry_after)].concat()
             }
         };
-        stream.write_all(&response)?;
+        send_last(&stream, &response)?;
         Ok(Screened::Closed)
     }
 }
@@ -188,17 +231,24 @@ fn closing_frames(retry_after: Millis) -> Vec<u8> {
     [&[0x81, 126][..], &(text.len() as u16).to_be_bytes(), text.as_bytes(), &TRY_LATER].concat()
 }
 
+fn unescape(value: &str) -> Option<String> {
+    Some(percent_decode_str(&value.replace('+', " ")).decode_utf8().ok()?.into_owned())
+}
+
+/// The inbox and the `resume` of a socket's address.
+fn socket_query(target: &str) -> Option<(String, Option<&str>)> {
+    let query = target.strip_prefix(SOCKET)?.strip_prefix("?inbox=")?;
+    let (inbox, resume) = query.split_once("&resume=").map_or((query, None), |(inbox, resume)| (inbox, Some(resume)));
+    Some((unescape(inbox)?, resume))
+}
+
 /// The visitor and the key of an upgrade whose address names an inbox, and at most one conversation.
 fn upgrade_of<'a>(target: &'a str, header: impl Fn(&str) -> Option<&'a [u8]>) -> Option<(Visitor<'a>, &'a [u8])> {
-    let query = target.strip_prefix(SOCKET)?.strip_prefix("?inbox=")?;
-    let (inbox, conversation) = match query.split_once("&resume=") {
-        Some((inbox, id)) => (inbox, Some(ConversationId(u128::from_str_radix(id, 16).ok()?))),
-        None => (query, None),
-    };
-    let inbox = percent_decode_str(&inbox.replace('+', " ")).decode_utf8().ok()?.into_owned().into();
+    let (inbox, resume) = socket_query(target.strip_suffix(CALLED).unwrap_or(target))?;
+    let conversation = resume.map(|id| u128::from_str_radix(id, 16)).transpose().ok()?.map(ConversationId);
     let is_upgrade = header("upgrade")?.eq_ignore_ascii_case(b"websocket") && header("sec-websocket-version")? == b"13";
     let key = header("sec-websocket-key").filter(|_| is_upgrade)?;
-    Some((Visitor { inbox, id: None, conversation, _name: None }, key))
+    Some((Visitor { inbox: inbox.into(), id: None, conversation, _name: None }, key))
 }
 
 /// What these bytes ask for, if they are exactly one request whose refusal may end the connection.
@@ -210,7 +260,7 @@ fn first_request(bytes: &[u8]) -> Option<(Visitor<'_>, Wanted<'_>)> {
         |name: &str| request.headers.iter().find(|header| header.name.eq_ignore_ascii_case(name)).map(|header| header.value);
     match (request.method?, request.path?) {
         ("GET", target) if head == bytes.len() => {
-            upgrade_of(target, header).map(|(visitor, key)| (visitor, Wanted::Socket { key }))
+            upgrade_of(target, header).map(|(visitor, key)| (visitor, Wanted::Socket { target, key }))
         }
         ("POST", SESSIONS) => {
             let length: usize = std::str::from_utf8(header("content-length")?).ok()?.parse().ok()?;
@@ -239,11 +289,14 @@ mod tests {
     fn only_a_whole_request_of_an_anonymous_visitor_is_screened() {
         let session = request("POST /v1/web/sessions", r#"{"name":"王","inbox":"shop","visitor":"v"}"#);
         let socket = upgrade("?inbox=shop&resume=0000000000000000000000000000002a");
-        for (whole, id, conversation, wanted) in [
-            (&session, Some("v"), None, Wanted::Session),
-            (&socket, None, Some(ConversationId(42)), Wanted::Socket { key: b"k" }),
-            (&upgrade("?inbox=sh%6Fp"), None, None, Wanted::Socket { key: b"k" }),
+        for (whole, id, conversation) in [
+            (&session, Some("v"), None),
+            (&socket, None, Some(ConversationId(42))),
+            (&upgrade("?inbox=shop&resume=2a&called=1"), None, Some(ConversationId(42))),
+            (&upgrade("?inbox=sh%6Fp"), None, None),
         ] {
+            let target = whole.split(' ').nth(1).expect("a target");
+            let wanted = if id.is_some() { Wanted::Session } else { Wanted::Socket { target, key: b"k" } };
             let (visitor, found) = first_request(whole.as_bytes()).expect("screened");
             assert_eq!((&*visitor.inbox, visitor.id, visitor.conversation, found), ("shop", id, conversation, wanted));
             assert!((0..whole.len()).all(|cut| first_request(&whole.as_bytes()[..cut]).is_none()));
