@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """The cost of a whole contact: a thin durable server as the floor, one node and three nodes, in alternating runs.
 
-    contacts.py PATH_OF_TIDEGATE [--rounds 3] [--seconds 10] [--rates 100 300] [--parts cost,surge,rush,waiting]
+    contacts.py PATH_OF_TIDEGATE [--rounds 3] [--seconds 10] [--rates 100 300] [--quota 0.2] [--parts cost,surge,rush,waiting]
 
 All servers share the first core. The load generator has the second, with nginx in the surges and the rush. Both programs of
 `contacts/` are built first. The cost of a contact falls as batches grow, so compare figures of one column only.
+
+In the surges a cgroup holds each node to `--quota` cores, so that the generator is not what saturates. That usually needs root.
 """
 
 import argparse
@@ -44,6 +46,12 @@ BACKLOG = re.compile(r"^tidegate_history_\w*lag\w*(?:\{.*\})? (\S+)$", re.MULTIL
 # A refusal would count towards the cost of the contacts that were served.
 NO_REFUSALS = "admission = { runtime_delay_ms = 10000, input_delay_ms = 10000 }"
 WIDGET = {"widget": True, "returning": 0.3}
+# In a surge behind nginx, visitors wait for this long.
+PATIENCE_S = 10
+# With fewer, a cluster's slower answers keep its batches small, and it stays far below its capacity.
+CUSTOMERS_AT_CAPACITY = 600
+# With a longer one, throttling would look like a stall to the node.
+QUOTA_PERIOD_US = 10_000
 
 
 def free_ports(count: int) -> int:
@@ -59,12 +67,21 @@ def free_ports(count: int) -> int:
     raise RuntimeError("no free ports")
 
 
+def load_core_ticks() -> tuple[int, int]:
+    """The idle ones, and all."""
+    line = next(line for line in Path("/proc/stat").read_text().splitlines() if line.startswith(f"cpu{LOAD_CORE} "))
+    ticks = [int(field) for field in line.split()[1:9]]
+    return ticks[3] + ticks[4], sum(ticks)
+
+
 class Run(ExitStack):
     """Servers and a load generator, which end with the `with` block."""
 
     def __init__(self) -> None:
         super().__init__()
         self.dir = Path(self.enter_context(tempfile.TemporaryDirectory()))
+        # Removed after the processes, which are entered later.
+        self.cgroups = self.enter_context(ExitStack())
         self.pids: list[int] = []
         self.addresses: list[str] = []
         # The addresses of the edges, whose processes follow the data nodes' in `pids`.
@@ -119,6 +136,24 @@ class Run(ExitStack):
             while not self.is_ready(address):
                 time.sleep(0.05)
 
+    def limit_nodes(self, cores: float) -> None:
+        """Puts each node in a cgroup below this process's own."""
+        lines = (line.split(":", 2) for line in Path("/proc/self/cgroup").read_text().splitlines())
+        own = {controller: path[1:] for _, controllers, path in lines for controller in controllers.split(",")}
+        quota_us = round(cores * QUOTA_PERIOD_US)
+        if "cpu" in own:
+            parent = Path("/sys/fs/cgroup/cpu", own["cpu"])
+            settings = {"cpu.cfs_period_us": str(QUOTA_PERIOD_US), "cpu.cfs_quota_us": str(quota_us)}
+        else:
+            parent = Path("/sys/fs/cgroup", own[""])
+            settings = {"cpu.max": f"{quota_us} {QUOTA_PERIOD_US}"}
+        for pid in self.pids:
+            cgroup = parent / f"tidegate-bench-{pid}"
+            cgroup.mkdir()
+            self.cgroups.callback(cgroup.rmdir)
+            for name, value in (settings | {"cgroup.procs": str(pid)}).items():
+                (cgroup / name).write_text(value)
+
     def is_ready(self, address: str) -> bool:
         with suppress(urllib.error.HTTPError):
             self.get(address, "/readyz")
@@ -150,10 +185,12 @@ class Run(ExitStack):
             self.do("agents", tokens=self.agents)
 
     def do(self, action: str, **fields: object) -> Json:
-        """One command of the generator: see contacts/src/load/main.rs."""
+        """One command of the generator: see contacts/src/load/main.rs. `generator` is the busy share of its core, with nginx."""
+        idle_before, all_before = load_core_ticks()
         print(json.dumps({"do": action, **fields}), file=self.load.stdin, flush=True)
         report: Json = json.loads(self.line(self.load))
-        return report
+        idle_after, all_after = load_core_ticks()
+        return report | {"generator": 1 - (idle_after - idle_before) / max(1, all_after - all_before)}
 
     def get(self, address: str, path: str) -> str:
         request = urllib.request.Request(f"http://{address}{path}", headers={"Authorization": f"Bearer {self.token}"})
@@ -196,11 +233,15 @@ def table(head: list[str], rows: list[list[str]]) -> None:
 
 
 def cost(options: argparse.Namespace) -> None:
-    loads: dict[str, tuple[str, Json]] = {"saturated": ("saturate", {"customers": 48})}
+    loads: dict[str, tuple[str, Json]] = {"each at its capacity": ("saturate", {"customers": CUSTOMERS_AT_CAPACITY})}
     loads |= {f"at {rate:g} a second": ("arrive", {"rate": rate}) for rate in options.rates}
-    names = {0: "the floor", 1: "one node", 3: "three nodes"}
-    # Contacts per CPU-second of each round, by nodes, load, and whether the history's catching up counts.
-    figures: defaultdict[tuple[int, str, bool], list[float]] = defaultdict(list)
+    names = {0: "The floor", 1: "One node", 3: "Three nodes"}
+    cpu = "CPU for a contact, µs"
+    rate = "contacts a second"
+    answer = "an agent's median answer, ms"
+    generator = "the generator's CPU, %"
+    # Of each round, by nodes, load and measurement.
+    results: defaultdict[tuple[int, str, str], list[float]] = defaultdict(list)
     for _ in range(options.rounds):
         for nodes in names:
             with Run() as run:
@@ -209,31 +250,35 @@ def cost(options: argparse.Namespace) -> None:
                 else:
                     run.start_floor()
                 run.start_load()
-                capacity = run.do("saturate", customers=48, seconds=2, hello=options.hello)["served_in_time"] / 2
+                capacity = run.do("saturate", customers=CUSTOMERS_AT_CAPACITY, seconds=3, hello=options.hello)["served_in_time"] / 3
                 for load, (action, fields) in loads.items():
-                    if fields.get("rate", 0) > capacity:
-                        for tail in [False, True]:
-                            figures[nodes, load, tail].append(math.nan)
-                        continue
-                    run.catch_up()
-                    before = run.cpu_seconds()
-                    served = checked(run.do(action, seconds=options.seconds, hello=options.hello, **fields))["shop"]["served"]
-                    figures[nodes, load, False].append(served / (run.cpu_seconds() - before))
-                    run.catch_up()
-                    figures[nodes, load, True].append(served / (run.cpu_seconds() - before))
-    rows = [[names[0], *(spread(figures[0, load, True]) for load in loads)]]
-    for tail, label in [(True, "until the history has caught up"), (False, "while the load lasts")]:
-        for nodes, base in [(1, 0), (3, 1)]:
-            rows.append([f"{names[nodes]}, {label}", *(spread(figures[nodes, load, tail]) for load in loads)])
-            pairs = (zip(figures[base, load, tail], figures[nodes, load, tail], strict=True) for load in loads)
-            rows.append([f"its CPU relative to {names[base]}", *(spread([a / b for a, b in pair], 2) for pair in pairs)])
-    table(["Contacts per CPU-second", *loads], rows)
+                    measured = dict.fromkeys([cpu, rate, answer, generator], math.nan)
+                    if fields.get("rate", 0) <= capacity:
+                        run.catch_up()
+                        before = run.cpu_seconds()
+                        report = checked(run.do(action, seconds=options.seconds, hello=options.hello, **fields))
+                        run.catch_up()
+                        measured[cpu] = 1e6 * (run.cpu_seconds() - before) / report["shop"]["served"]
+                        measured[rate] = report["served_in_time"] / options.seconds
+                        measured[answer] = report["agents"]["p50_ms"]
+                        measured[generator] = 100 * report["generator"]
+                    for measurement, value in measured.items():
+                        results[nodes, load, measurement].append(value)
+    rows = []
+    for nodes, base in [(0, None), (1, 0), (3, 1)]:
+        for measurement, digits in [(cpu, 0), (rate, 0), (answer, 1), (generator, 0)]:
+            rows.append([f"{names[nodes]}: {measurement}", *(spread(results[nodes, load, measurement], digits) for load in loads)])
+        if base is not None:
+            pairs = (zip(results[nodes, load, cpu], results[base, load, cpu], strict=True) for load in loads)
+            ratios = (spread([own / other for own, other in pair], 2) for pair in pairs)
+            rows.append([f"{names[nodes]}: CPU relative to {names[base].lower()}", *ratios])
+    table(["Until the history has caught up", *loads], rows)
 
 
 def surge(options: argparse.Namespace) -> None:
     patterns: dict[str, Json] = {"new visitors": {}, "half returning": {"returning": 0.5}, "the widget behind nginx": WIDGET}
     rows = []
-    for nodes in [1, 3]:
+    for nodes in options.nodes:
         for name, pattern in patterns.items():
             fields = {"seconds": options.seconds, "hello": options.hello, **pattern}
             # Without admission control, or too strict a limit would lower the capacity and so raise the goodput.
@@ -241,25 +286,32 @@ def surge(options: argparse.Namespace) -> None:
                 run.start_nodes(options.binary, nodes, NO_REFUSALS)
                 run.start_load(nginx=pattern is WIDGET)
                 run.do("saturate", customers=96, **fields | {"seconds": 2})
+                run.limit_nodes(options.quota)
                 # A cluster's batches grow with the customers that it serves at a time, and so does its capacity.
-                reports = (checked(run.do("saturate", customers=customers, **fields)) for customers in [96, 600])
-                capacity = max(report["served_in_time"] for report in reports) / options.seconds
+                seconds = min(options.seconds, 15)
+                counts = [96, CUSTOMERS_AT_CAPACITY]
+                reports = (checked(run.do("saturate", customers=count, **fields | {"seconds": seconds})) for count in counts)
+                capacity = max(report["served_in_time"] for report in reports) / seconds
             with Run() as run:
                 run.start_nodes(options.binary, nodes)
                 run.start_load(nginx=pattern is WIDGET)
+                run.limit_nodes(options.quota)
                 run.do("saturate", customers=96, **fields | {"seconds": 2})
+                fields["retry_s"] = PATIENCE_S if pattern is WIDGET else 0
                 for times in [4, 10]:
                     report = checked(run.do("arrive", rate=times * capacity, quiet_rate=capacity / 20, **fields))
                     contacts = capacity * options.seconds
                     offered, goodput = times - report["shop"]["not_offered"] / contacts, report["served_in_time"] / contacts
-                    results = [f"{goodput:.0%}", f"{report['agents']['p99_ms']:.0f} ms", str(report["quiet"]["refused"])]
-                    rows.append([str(nodes), name, f"{capacity:.0f}/s", f"{offered:.1f}x", *results])
-    table(["Nodes", "Customers", "Capacity", "Offered", "Goodput", "Agents' p99", "A quiet tenant's refusals"], rows)
+                    refusals = sum(report["quiet"]["refusals"].values())
+                    results = [f"{goodput:.0%}", f"{report['agents']['p99_ms']:.0f} ms", str(refusals)]
+                    rows.append([str(nodes), name, f"{capacity:.0f}/s", f"{offered:.1f}x", *results, f"{report['generator']:.0%}"])
+    head = ["Nodes", "Customers", "Capacity", "Offered", "Goodput", "Agents' p99", "A quiet tenant's refusals"]
+    table([*head, "The generator's CPU"], rows)
 
 
 def rush(options: argparse.Namespace) -> None:
     rows = []
-    for nodes in [1, 3]:
+    for nodes in options.nodes:
         with Run() as run:
             run.start_nodes(options.binary, nodes)
             run.start_load(nginx=True)
@@ -268,8 +320,10 @@ def rush(options: argparse.Namespace) -> None:
             checked(run.do("hold", seconds=7))
             report = checked(run.do("rush", seconds=600, quiet_rate=20, hello=options.hello, **WIDGET))
             quiet = f"{report['quiet']['refused']} of {report['quiet']['refused'] + report['quiet']['served']}"
-            rows.append([str(nodes), f"{report['seconds']:.0f} s", f"{report['agents']['p99_ms']:.0f} ms", quiet])
-    table(["Nodes, when 12,000 open pages begin at once", "All are served in", "Agents' p99", "A quiet tenant's refusals"], rows)
+            times = [f"{report['seconds']:.0f} s", f"{report['agents']['p99_ms']:.0f} ms"]
+            rows.append([str(nodes), *times, quiet, f"{report['generator']:.0%}"])
+    head = ["Nodes, when 12,000 open pages begin at once", "All are served in", "Agents' p99", "A quiet tenant's refusals"]
+    table([*head, "The generator's CPU"], rows)
 
 
 def waiting(options: argparse.Namespace) -> None:
@@ -323,6 +377,8 @@ def run_parts(parser: argparse.ArgumentParser, all_parts: list[Part]) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rates", type=float, nargs="*", default=[100, 300], help="contacts a second, to compare costs at")
+    parser.add_argument("--quota", type=float, default=0.2, help="each node's cores in a surge")
+    parser.add_argument("--nodes", type=int, nargs="+", choices=[1, 3], default=[1, 3], help="in the surges and the rush")
     parser.add_argument("--session-request", dest="hello", action="store_false", help="open sessions over HTTP, as 0.1.0 does")
     run_parts(parser, [cost, surge, rush, waiting])
 

@@ -1,30 +1,36 @@
 #!/usr/bin/env python3
-"""Compares costs with a release's, in counts, which vary far less between hosts and runs than times do.
+"""Checks costs against their budgets, in counts, which vary far less between hosts and runs than times do.
 
-    counts.py [PATH_OF_TIDEGATE] [--release COMMIT] [--parts instructions,calls] [--record]
+    counts.py [PATH_OF_TIDEGATE] [--parts instructions,calls] [--record]
 
 `instructions` builds `benches/counts` in the release profile, and needs Valgrind.
-`calls` runs the binary, and needs `perf` with access to tracepoints, which usually means root.
+`calls` runs the binary, and needs an idle machine and `perf` with access to tracepoints, which usually means root.
+A count that is well below its budget fails too, so that a gain is recorded and cannot be lost unnoticed.
 """
 
 import argparse
 import json
 import os
+import resource
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import time
-from pathlib import Path
 
 from contacts import NO_REFUSALS, ROOT, Run, build_programs, checked, table
 
 Counts = dict[str, float]
 
-RECORDS = ROOT / "benches/counts/released"
+BUDGETS = ROOT / "benches/counts/budgets.json"
+# A count passes within these shares of its budget. Calls and page faults depend on how batches form, and on the allocator.
+INSTRUCTIONS_RANGE = (0.95, 1.02)
+OTHERS_RANGE = (0.75, 1.1)
 TARGET = ROOT / os.environ.get("CARGO_TARGET_DIR", "target")
 WORKLOADS = {
     "simulate": "a simulated contact",
+    "double11": "a simulated contact on Double 11",
     "replay": "a replayed input",
     "matcher": "a matcher cycle",
     "wechat": "a WeChat callback",
@@ -40,16 +46,6 @@ CONTACTS_PER_SECOND = 20
 SECONDS = 20
 
 
-def unpack_release(commit: str, source: Path) -> None:
-    """Writes a release's tree, with today's workloads in it."""
-    archive = subprocess.run(["git", "archive", commit], cwd=ROOT, check=True, stdout=subprocess.PIPE).stdout
-    # With their commit's times, Cargo would take the files for those of an earlier build.
-    subprocess.run(["tar", "--extract", "--touch"], cwd=source, check=True, input=archive)
-    shutil.copytree(ROOT / "benches/counts", source / "benches/counts", dirs_exist_ok=True)
-    manifest = source / "Cargo.toml"
-    manifest.write_text(manifest.read_text().replace("members = [", 'members = ["benches/counts",', 1))
-
-
 def run_workload(workload: str, rounds: int) -> tuple[int, int]:
     """Returns the instructions and the units of work."""
     with tempfile.NamedTemporaryFile("r") as profile:
@@ -61,23 +57,22 @@ def run_workload(workload: str, rounds: int) -> tuple[int, int]:
         return int(profile.read().rpartition("summary:")[2]), int(ran.stdout)
 
 
-def instructions(commit: str | None) -> Counts:
-    """Of a commit, or else of the working tree."""
-    with tempfile.TemporaryDirectory() as source:
-        if commit:
-            unpack_release(commit, Path(source))
-        build = ["cargo", "build", "--release", "--package=tidegate-counts", f"--target-dir={TARGET}"]
-        subprocess.run(build, cwd=source if commit else ROOT, check=True)
+def page_faults(workload: str) -> float:
+    """Of one round with its set-up, in small pages."""
+    before = resource.getrusage(resource.RUSAGE_CHILDREN).ru_minflt
+    command = [str(TARGET / "release/tidegate-counts"), workload, "1"]
+    subprocess.run(command, cwd=ROOT, check=True, capture_output=True, env=os.environ | {"MIMALLOC_ALLOW_THP": "0"})
+    return resource.getrusage(resource.RUSAGE_CHILDREN).ru_minflt - before
+
+
+def instructions() -> Counts:
+    subprocess.run(["cargo", "build", "--locked", "--release", "--package=tidegate-counts"], cwd=ROOT, check=True)
     counts = {}
     for workload, unit in WORKLOADS.items():
         few, few_units = run_workload(workload, 1)
         many, many_units = run_workload(workload, 3)
         counts[f"instructions for {unit}"] = float(round((many - few) / (many_units - few_units)))
-    if commit:
-        # Or a working tree of the same version would reuse the release's libraries.
-        for fingerprint in TARGET.glob("release/.fingerprint/tidegate*"):
-            shutil.rmtree(fingerprint)
-    return counts
+    return counts | {"page faults in a short replay": page_faults("replay")}
 
 
 def calls(binary: str, nodes: int) -> Counts:
@@ -111,31 +106,29 @@ def calls(binary: str, nodes: int) -> Counts:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("binary", nargs="?", default=str(TARGET / "debug/tidegate"), help="built with the default profile")
-    parser.add_argument("--release", default="d714a788", metavar="COMMIT")
     parser.add_argument("--parts", default="instructions,calls", choices=["instructions,calls", "instructions", "calls"])
-    parser.add_argument("--record", action="store_true", help="measure the release itself; name its binary")
+    parser.add_argument("--record", action="store_true", help="make these counts the budgets")
     options = parser.parse_args()
-    record = RECORDS / f"{options.release}.json"
-    if not (record.exists() or options.record):
-        parser.error(f"{options.release} has no recorded counts")
     if "calls" in options.parts and not shutil.which(options.binary):
         parser.error(f"{options.binary} is not a program; run `cargo build` first")
-    released: Counts = json.loads(record.read_text()) if record.exists() else {}
+    budgets: Counts = json.loads(BUDGETS.read_text())
     counts: Counts = {}
     if "instructions" in options.parts:
-        counts |= instructions(options.release if options.record else None)
+        counts |= instructions()
     if "calls" in options.parts:
         build_programs()
         counts |= calls(options.binary, 1) | calls(options.binary, 3)
-    if options.record:
-        released |= counts
-        record.write_text(json.dumps(released, indent=2) + "\n")
     rows = []
     for name, count in counts.items():
-        before = released.get(name)
-        change = f"{count / before - 1:+.1%}" if before else ""
-        rows.append([name, "not recorded" if before is None else f"{before:,g}", f"{count:,g}", change])
-    table(["Count", options.release, "Now", "Change"], rows)
+        budget = budgets.get(name, 0.0)
+        least, most = INSTRUCTIONS_RANGE if name.startswith("instructions") else OTHERS_RANGE
+        verdict = "over" if count > most * budget else "under" if count < least * budget else "ok"
+        rows.append([name, f"{budget:,g}", f"{count:,g}", verdict])
+    table(["Count", "Budget", "Now", "Result"], rows)
+    if options.record:
+        BUDGETS.write_text(json.dumps(budgets | counts, indent=2) + "\n")
+    elif any(row[-1] != "ok" for row in rows):
+        sys.exit("Some counts are outside their budgets. If that is intended, run this again with --record.")
 
 
 if __name__ == "__main__":

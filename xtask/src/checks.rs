@@ -84,6 +84,11 @@ pub fn benches() -> Result<()> {
     if long_tier::is_full() { bench.env("TIDEGATE_BENCH_DAY", "1").run() } else { bench.args(["--", "--quick"]).run() }
 }
 
+pub fn counts() -> Result<()> {
+    system::require("valgrind linux-perf")?;
+    command("python3", "-B benches/peers/counts.py").arg(test_binary()).run()
+}
+
 /// The binary as the part `build` made it.
 pub fn test_binary() -> PathBuf {
     target("debug/tidegate")

@@ -95,7 +95,7 @@ impl Part {
     pub fn needs_build(&self) -> bool {
         matches!(self.lane, Tests | Waiting)
             || matches!(self.work, Work::Nextest(..))
-            || ["repeat", "contract-deep", "guides-slow", "operations-deep", "wheel"].contains(&self.name)
+            || ["repeat", "contract-deep", "guides-slow", "operations-deep", "wheel", "counts"].contains(&self.name)
     }
 
     /// Whether it starts many nodes at once, whose syncs would wait for each other on a disk.
@@ -204,5 +204,6 @@ pub const PARTS: &[Part] = &[
     long("package", 30, "tidegate", "builds, lints, unpacks and starts the Debian package", Check(checks::package)),
     long("install", 50, "tidegate", "the demo and the tutorials, installed from Git, the crates and the .deb", Check(packages::install)).reading(Everything),
     long("wheel", 10, "python", "pip installs the Python package in a clean environment, where its tests pass", Work::Tests(python::wheel)),
+    long("counts", 10, "tidegate server sim core matcher channels history cell replica wire", "instructions, page faults, system calls, syncs and sends stay within their budgets", Check(checks::counts)),
     long("bench-figures", 60, "benches", "every benchmark beside its peers", Check(checks::benches)),
 ];

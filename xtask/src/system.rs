@@ -42,6 +42,7 @@ fn is_installed(package: &str) -> bool {
         "build-essential" => has("g++"),
         "iproute2" => has("ip"),
         "nftables" => has("nft"),
+        "linux-perf" => has("perf"),
         "procps" => has("pgrep"),
         "nodejs" => has("node"),
         "dovecot-imapd" => has("/usr/lib/dovecot/imap"),

@@ -8,6 +8,7 @@ use crate::wire::{Connection, Response, Result, field};
 use serde::{Deserialize, Serialize};
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::hash::{BuildHasher, RandomState};
 use std::net::SocketAddr;
 use std::rc::Rc;
 use std::time::Duration;
@@ -89,6 +90,10 @@ pub(crate) struct Customer {
     known: Option<Visitor>,
     retries_until: Instant,
     loads_files: bool,
+    /// In the inbox's waiting line.
+    place_ms: Option<f64>,
+    /// A returning visitor asks the node once before joining that line.
+    was_refused: bool,
     /// The browser's kept-alive connection.
     http: Option<Connection>,
 }
@@ -137,6 +142,11 @@ impl Inbox {
     }
 }
 
+/// Above 0, and at most 1.
+fn uniform() -> f64 {
+    (f64::from(RandomState::new().hash_one(0) as u32) + 1.0) / 2_f64.powi(32)
+}
+
 fn accepted(what: &'static str, response: Result<Response>) -> Step<Response> {
     let response = response.map_err(|error| format!("{what}: {error}"))?;
     match (response.status, response.header("retry-after").and_then(|seconds| seconds.parse().ok())) {
@@ -170,7 +180,9 @@ impl Customer {
         inbox.returns_due.set(due.fract());
         let known = if due >= 1.0 { inbox.visitors.borrow_mut().pop_front() } else { None };
         let retries_until = Instant::now() + Duration::from_secs_f64(pattern.retry_s);
-        Self { inbox: Rc::clone(inbox), address, pattern, known, retries_until, loads_files: pattern.widget, http: None }
+        let inbox = Rc::clone(inbox);
+        let loads_files = pattern.widget;
+        Self { inbox, address, pattern, known, retries_until, loads_files, place_ms: None, was_refused: false, http: None }
     }
 
     pub(crate) fn skip_files(&mut self) {
@@ -225,12 +237,31 @@ impl Customer {
         Ok(())
     }
 
+    /// As `console/app/chat/waiting-line.ts`: whether there is a line, which has then called this customer.
+    async fn check_turn(&mut self) -> Step<bool> {
+        let target = format!("GET /v1/web/waiting_line?inbox={}", self.inbox.name);
+        let body = fetch(&mut self.http, self.address, &target, "", "").await?.body;
+        let [Ok(now_ms), Ok(turn_ms), Ok(head_start_ms)] =
+            ["now_ms", "turn_ms", "head_start_ms"].map(|name| field(&body, name).parse::<f64>())
+        else {
+            return Ok(false);
+        };
+        let early_ms = *self.place_ms.get_or_insert_with(|| now_ms + head_start_ms * uniform().ln()) - turn_ms;
+        if early_ms <= 0.0 {
+            return Ok(true);
+        }
+        let pause_ms = early_ms.clamp(1_000.0, 15_000.0) * (0.75 + uniform() / 2.0);
+        Err(Stop::Refused { what: "line", retry_after: Duration::from_secs_f64(pause_ms / 1e3) })
+    }
+
     async fn connect(&mut self) -> Step<Page> {
+        let minds_line = self.pattern.widget && self.pattern.hello && (self.known.is_none() || self.was_refused);
+        let called = if minds_line && self.check_turn().await? { "&called=1" } else { "" };
         let (inbox, mut session) = (self.inbox.name, String::new());
         let visitor = self.known.as_ref().map(|known| format!(r#""visitor":"{}""#, known.id));
         let (path, hello) = if self.pattern.hello {
             let resume = self.known.as_ref().map(|known| format!("&resume={}", known.conversation)).unwrap_or_default();
-            (format!("/v1/web/ws?inbox={inbox}{resume}"), format!(r#""session":{{{}}}"#, visitor.unwrap_or_default()))
+            (format!("/v1/web/ws?inbox={inbox}{resume}{called}"), format!(r#""session":{{{}}}"#, visitor.unwrap_or_default()))
         } else {
             let body = format!(r#"{{"inbox":"{inbox}"{}}}"#, visitor.map(|visitor| format!(",{visitor}")).unwrap_or_default());
             session = accepted("session", fetch(&mut self.http, self.address, "POST /v1/web/sessions", "", &body).await)?.body;
@@ -271,7 +302,10 @@ impl Customer {
         let Page { mut socket, session } = loop {
             match self.connect().await {
                 Ok(page) => break page,
-                Err(stop) => self.wait_out(stop).await?,
+                Err(stop) => {
+                    self.was_refused = true;
+                    self.wait_out(stop).await?;
+                }
             }
         };
         let (has_lookups, is_held, token) = (self.pattern.widget && !self.pattern.hello, gate.is_some(), field(&session, "token"));
