@@ -46,8 +46,9 @@ async fn visit(node: &NodeHandle, number: u64, messages: u64) -> bool {
     is_taken
 }
 
-/// Milliseconds of CPU of the history's writing thread, and of the whole process.
-fn cpu_ms() -> [f64; 2] {
+/// Milliseconds of CPU of the history's writing thread and of the whole process; then the milliseconds for which that thread has
+/// waited for a core, and the kilobytes that it has written.
+fn costs() -> [f64; 4] {
     let of = |task: &Path| {
         let stat = fs::read_to_string(task.join("stat")).unwrap_or_default();
         // User and system time, in hundredths of a second.
@@ -56,7 +57,12 @@ fn cpu_ms() -> [f64; 2] {
     };
     let threads = fs::read_dir("/proc/self/task").expect("threads").flatten().map(|thread| thread.path());
     let writers = threads.filter(|thread| fs::read_to_string(thread.join("comm")).is_ok_and(|name| name.trim_end() == "history"));
-    [writers.map(|thread| of(&thread)).sum(), of(Path::new("/proc/self"))]
+    let writers: Vec<_> = writers.collect();
+    let field = |file: &str, place: usize| -> f64 {
+        let texts = writers.iter().filter_map(|thread| fs::read_to_string(thread.join(file)).ok());
+        texts.filter_map(|text| text.split_whitespace().nth(place)?.parse::<f64>().ok()).sum()
+    };
+    [writers.iter().map(|thread| of(thread)).sum(), of(Path::new("/proc/self")), field("schedstat", 1) / 1e6, field("io", 3) / 1e3]
 }
 
 fn resident_mib() -> u64 {
@@ -79,16 +85,18 @@ async fn run(node: &NodeHandle, rate: u64, seconds: u64, messages: u64) {
     });
     // It goes on until the history has stored everything.
     let report = async {
-        println!("seconds\tcontacts\tper_s\trefused\tlag_ms\tunindexed\twriter_ms_each\tprocess_ms_each\tresident_mib");
-        let (mut before, mut cpu_before) = (0, cpu_ms());
+        println!(
+            "seconds\tcontacts\tper_s\trefused\tlag_ms\tunindexed\twriter_ms_each\tprocess_ms_each\tresident_mib\tcore_wait_ms_each\twritten_kb_each"
+        );
+        let (mut before, mut cpu_before) = (0, costs());
         loop {
             tokio::time::sleep(PERIOD).await;
-            let (count, cpu, elapsed) = (served.load(Ordering::Relaxed), cpu_ms(), began.elapsed().as_secs());
-            let [writer, process] = [0, 1].map(|at| (cpu[at] - cpu_before[at]) / (count - before) as f64);
+            let (count, cpu, elapsed) = (served.load(Ordering::Relaxed), costs(), began.elapsed().as_secs());
+            let [writer, process, core_wait, written] = [0, 1, 2, 3].map(|at| (cpu[at] - cpu_before[at]) / (count - before) as f64);
             let (lag, unindexed) = (metric(node, "lag_milliseconds"), metric(node, "index_backlog_contacts"));
             let (per_second, refused) = ((count - before) / PERIOD.as_secs(), refused.load(Ordering::Relaxed));
             println!(
-                "{elapsed}\t{count}\t{per_second}\t{refused}\t{lag}\t{unindexed}\t{writer:.3}\t{process:.3}\t{}",
+                "{elapsed}\t{count}\t{per_second}\t{refused}\t{lag}\t{unindexed}\t{writer:.3}\t{process:.3}\t{}\t{core_wait:.3}\t{written:.1}",
                 resident_mib()
             );
             if count == before && elapsed > seconds && lag < 5_000 {

@@ -63,7 +63,7 @@ export function Search(): VNode {
     <div class="archive" data-chosen={chosen !== undefined}>
       <Filters filter={filter} catalog={catalog} onSearch={searchFor} />
       <Problem error={error} />
-      {data?.current === false && <Notice>{t(data.indexing ? "index-behind" : "history-behind")}</Notice>}
+      {data?.current === false && <Notice>{data.unindexed ? t("index-backlog", { count: data.unindexed }) : t(data.indexing ? "index-behind" : "history-behind")}</Notice>}
       <div class="archive-panes">
         <section id="results" aria-label={t("results")} data-for={data && filter.q}>
           {!data && !error && <Loading />}

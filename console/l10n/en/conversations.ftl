@@ -51,6 +51,10 @@ customer = Customer
 contact-numbered = Contact { $id }
 history-behind = The history is catching up. The newest contacts may be missing.
 index-behind = Search is catching up after heavy traffic. Some recent conversations may be missing from these results.
+index-backlog = Search is catching up after heavy traffic. These results may miss { $count ->
+    [one] one conversation that is
+   *[other] { $count } conversations that are
+  } not indexed yet.
 email = E-mail
 tags = Tags
 findings = Review findings

@@ -3,7 +3,7 @@
 //! Their transcripts are still there, and give contacts, messages and talk time. Offers that were not accepted, wrap-ups, priority
 //! classes, the links between reopened contacts and agents' states before the snapshot are lost.
 
-use crate::change::{Change, What, symbols_of};
+use crate::change::{Change, Detail, What, symbols_of};
 use crate::fold::{Agent, Changed, Open};
 use crate::projector::{Cursor, Projector};
 use crate::rows::{Contact, WRITE_CONTACT};
@@ -16,7 +16,7 @@ use tidegate_core::tenant::{OpenContact, OpenStage};
 use tidegate_core::{Abode, Tenant};
 use tidegate_model::call::CallEvent;
 use tidegate_model::input::Input;
-use tidegate_model::output::{Item, Presence, Progress, SeatNotice};
+use tidegate_model::output::{Item, Presence, SeatNotice};
 use tidegate_model::policy::AI_SKILL;
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::record::{ContactRecord, Direction, Exit};
@@ -209,7 +209,7 @@ fn retell(conversation: ConversationId, items: &[TranscriptItem], mut take: impl
         if let Item::Began { contact } = item {
             direction = direction_at(items, place);
             take(at, What::Began { conversation, contact, account, customer });
-            take(at, What::Progress(contact, Progress::Opened { direction, reopens: ContactId::NONE, is_call }));
+            take(at, What::Progress(contact, Detail::Opened { direction, reopens: ContactId::NONE, is_call }));
             open = Some(ContactRecord {
                 contact,
                 conversation,

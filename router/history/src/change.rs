@@ -1,5 +1,6 @@
 //! What the history takes from a decided entry, and the bounded queue in which that waits for the database.
 
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 use tidegate_cell::cell::Step;
 use tidegate_cell::transcript::body_of;
@@ -9,7 +10,7 @@ use tidegate_core::tenant::AccessChange;
 use tidegate_model::input::{Admin, Input, SeatAct, SeatInput};
 use tidegate_model::output::{Item, Moved, Outcome, Output, Progress, SeatNotice};
 use tidegate_model::policy::{AI_SKILL, Policy};
-use tidegate_model::record::ContactRecord;
+use tidegate_model::record::{ContactRecord, Direction};
 use tidegate_model::{
     AccountId, ClaimId, ContactId, ConversationId, CustomerId, QueueName, ReasonName, SeatId, Seq, TenantId, Timestamp, codec,
 };
@@ -17,7 +18,7 @@ use tidegate_model::{
 /// A queue that grows past this is emptied, and the log is read again instead.
 pub(crate) const QUEUE_BYTES_MAX: usize = 32 << 20;
 
-#[derive(Debug)]
+#[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Change {
     pub tenant: TenantId,
     pub seq: Seq,
@@ -27,7 +28,7 @@ pub(crate) struct Change {
     pub what: What,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum What {
     /// It comes before the contact's first item.
     Began {
@@ -43,7 +44,7 @@ pub(crate) enum What {
         body: Box<[u8]>,
     },
     Seat(SeatId, SeatNotice),
-    Progress(ContactId, Progress),
+    Progress(ContactId, Detail),
     Ended(Box<ContactRecord>),
     Disposition(ClaimId, ReasonName),
     Agent {
@@ -70,6 +71,29 @@ pub(crate) enum What {
     Left,
     /// The tenant has moved to this cell.
     Came,
+}
+
+/// The part of a contact's [`Progress`] that the history keeps.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) enum Detail {
+    Opened { direction: Direction, reopens: ContactId, is_call: bool },
+    ClosedByTimer,
+    NoReplyNeeded,
+    Scheduled { queue: QueueName, starts_at: Timestamp },
+    Updated { queue: QueueName },
+}
+
+impl Detail {
+    fn of(progress: Progress) -> Option<Self> {
+        Some(match progress {
+            Progress::Opened { direction, reopens, is_call } => Self::Opened { direction, reopens, is_call },
+            Progress::ClosedByTimer => Self::ClosedByTimer,
+            Progress::NoReplyNeeded => Self::NoReplyNeeded,
+            Progress::Scheduled { queue, starts_at } => Self::Scheduled { queue, starts_at },
+            Progress::Updated { queue, .. } => Self::Updated { queue },
+            _ => return None,
+        })
+    }
 }
 
 /// The names that a policy declares.
@@ -116,16 +140,10 @@ pub(crate) fn changes_of(step: &Step<'_>, mut take: impl FnMut(Change)) {
             }
             Output::Seat { notice: SeatNotice::Heard { .. }, .. } => continue,
             Output::Seat { seat, notice } => What::Seat(seat, notice),
-            Output::Progress {
-                contact,
-                progress:
-                    progress @ (Progress::Opened { .. }
-                    | Progress::ClosedByTimer
-                    | Progress::NoReplyNeeded
-                    | Progress::Scheduled { .. }
-                    | Progress::Updated { .. }),
-                ..
-            } => What::Progress(contact, progress),
+            Output::Progress { contact, progress, .. } => match Detail::of(progress) {
+                Some(detail) => What::Progress(contact, detail),
+                None => continue,
+            },
             Output::Contact(record) => What::Ended(Box::new(record)),
             Output::Moved(Moved::Left) => What::Left,
             Output::Moved(Moved::Came) => What::Came,
@@ -170,7 +188,7 @@ fn accepted(input: Input<'_>) -> Option<What> {
 }
 
 /// All changes of the entries after `after`, up to `last`.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Queue {
     pub after: Seq,
     pub last: Seq,
@@ -207,9 +225,13 @@ impl Queue {
         self.limit(QUEUE_BYTES_MAX);
     }
 
-    /// Moves everything out of `newer`, which goes on from where it ends.
-    pub fn take_from(&mut self, newer: &mut Self) {
-        let mut newer = std::mem::replace(newer, Self::at(newer.last, newer.last_at));
+    /// Moves everything out. What is left goes on from where that ends.
+    pub fn take(&mut self) -> Self {
+        std::mem::replace(self, Self::at(self.last, self.last_at))
+    }
+
+    /// Adds later entries. If some are missing in between, the earlier ones are forgotten.
+    pub fn append(&mut self, mut newer: Self) {
         if newer.after != self.last || self.changes.is_empty() {
             *self = Self { after: if newer.after == self.last { self.after } else { newer.after }, ..newer };
             return;

@@ -3,6 +3,7 @@
 //! Destroying a key has made the bodies unreadable already. The conversations are noted in a file, so that the rows go even if the
 //! database is down or the node stops. Each line has a tenant and a conversation, or [`EVERYBODY`].
 
+use crate::keys::of_conversation;
 use crate::read::item_of;
 use crate::rows::{conversation_of, conversation_text};
 use crate::sql::{Db, Dialect, params};
@@ -53,9 +54,10 @@ pub fn note_unknown_erasures(dir: &Path) -> io::Result<()> {
 }
 
 /// Selects the contacts that the key of the conversation `?2` encrypts: its own, and its tickets with their notes.
-pub(crate) fn under_key() -> String {
-    let select = "SELECT id, conversation, ended_ms FROM contact WHERE tenant = ?1";
-    format!("{select} AND conversation = ?2 UNION ALL {select} AND ticket_from = ?2 AND ticket_from <> ''")
+pub(crate) fn under_key(dialect: Dialect) -> String {
+    let select = "SELECT id, conversation, ended_ms FROM";
+    let own = of_conversation(dialect);
+    format!("{select} {own} c UNION ALL {select} contact WHERE tenant = ?1 AND ticket_from = ?2 AND ticket_from <> ''")
 }
 
 impl Shared {
@@ -134,7 +136,7 @@ impl History {
                 self.shared.write(some[0].0, |db| {
                     let mut contacts: Vec<_> = some.iter().map(|(_, conversation)| (ContactId::NONE, *conversation)).collect();
                     let sets: Vec<_> = some.iter().map(|(tenant, id)| params![tenant.0, conversation_text(*id)]).collect();
-                    db.each(&under_key(), &sets, &mut |_, row| {
+                    db.each(&under_key(db.dialect()), &sets, &mut |_, row| {
                         contacts.push((ContactId(row.int(0)), conversation_of(row.text(1))))
                     })?;
                     self.shared.purge(db, some[0].0, &contacts)?;

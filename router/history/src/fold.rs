@@ -2,13 +2,13 @@
 //!
 //! Everything here is also in the database after each batch, so that any node can go on from the cursor.
 
-use crate::change::{Change, What};
+use crate::change::{Change, Detail, What};
 use crate::clock::{CORRECTION, Clock, Jump};
 use crate::people::FormerAgent;
 use crate::rows::{Cause, Contact, HOUR_MS, Segment, Stay, reason_of};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use tidegate_model::name::symbol;
-use tidegate_model::output::{Item, Presence, Progress, Rescind, SeatNotice};
+use tidegate_model::output::{Item, Presence, Rescind, SeatNotice};
 use tidegate_model::record::Direction;
 use tidegate_model::{ContactId, ConversationId, QueueName, ReasonName, SeatId, Timestamp};
 
@@ -184,16 +184,16 @@ impl Open {
             What::Progress(id, progress) => {
                 let Some((contact, _)) = self.contacts.get_mut(id) else { return };
                 match *progress {
-                    Progress::Opened { direction, reopens, is_call } => {
+                    Detail::Opened { direction, reopens, is_call } => {
                         (contact.direction, contact.reopens, contact.is_call) = (direction, reopens, is_call);
                     }
-                    Progress::ClosedByTimer => contact.is_closed_by_timer = true,
-                    Progress::NoReplyNeeded => contact.needed_no_reply = true,
-                    Progress::Scheduled { queue, starts_at } => {
+                    Detail::ClosedByTimer => contact.is_closed_by_timer = true,
+                    Detail::NoReplyNeeded => contact.needed_no_reply = true,
+                    Detail::Scheduled { queue, starts_at } => {
                         (contact.queue, contact.starts_at) = (queue, Some(starts_at.shifted(self.clock.offset_ms)));
                     }
-                    Progress::Updated { queue, .. } if is_scheduled(contact) => contact.queue = queue,
-                    _ => return,
+                    Detail::Updated { queue } if is_scheduled(contact) => contact.queue = queue,
+                    Detail::Updated { .. } => return,
                 }
                 changed.contacts.insert(*id);
             }

@@ -1,6 +1,6 @@
 //! Changes as the deciding code gives them, stored one at a time and then reported.
 
-use crate::change::{Change, What};
+use crate::change::{Change, Detail, What};
 use crate::fold::Changed;
 use crate::growth_tests::Node;
 use crate::internal::{OpeningHours, ResponseMetrics, open_stories, response_report, stay_report};
@@ -9,7 +9,7 @@ use crate::sql::params;
 use crate::{History, ReportQuery, Retention, Settings, Subject, store};
 use std::sync::Arc;
 use tidegate_model::call::CallEvent;
-use tidegate_model::output::{Item, Progress, SeatNotice, Wake};
+use tidegate_model::output::{Item, SeatNotice, Wake};
 use tidegate_model::record::{Direction, Exit};
 use tidegate_model::{
     AccountId, CellId, ClaimId, ContactId, ConversationId, CustomerId, Millis, QueueName, ReasonName, SeatId, Seq, TenantId,
@@ -79,7 +79,7 @@ impl Script {
     fn open(&mut self, at: u64, direction: Direction, is_call: bool, reopens: ContactId) -> &mut Self {
         let (id, conversation, account) = (ContactId(self.contact.id.0 + 1), ConversationId(1), AccountId(1));
         self.contact = Contact { id, conversation, account, began_at: Timestamp(at), direction, ..Contact::default() };
-        let opened = Progress::Opened { direction, reopens, is_call };
+        let opened = Detail::Opened { direction, reopens, is_call };
         let began = What::Began { conversation, contact: id, account, customer: CustomerId::NONE };
         self.store(at, vec![began, What::Progress(id, opened)]).items(at, &[Item::Began { contact: id }])
     }
@@ -160,7 +160,7 @@ fn a_contact_that_a_timer_closes_has_no_resolution_time() {
     let mut script = Script::new();
     script.chat(0, ContactId::NONE).items(10, &[REPLY]).end(20, Exit::Served);
     script.chat(100, ContactId::NONE).items(110, &[REPLY]);
-    let closed = What::Progress(script.contact.id, Progress::ClosedByTimer);
+    let closed = What::Progress(script.contact.id, Detail::ClosedByTimer);
     script.store(172_800_000, vec![closed]).end(172_800_000, Exit::Served);
     let total = script.responses();
     assert_eq!((total.first_response.count(), total.resolution.count()), (2, 1));
@@ -332,7 +332,7 @@ fn an_ignored_follow_up_is_unanswered_unless_it_needed_no_reply() {
 
 #[test]
 fn a_last_message_that_needed_no_reply_is_not_unanswered() {
-    for (progress, unanswered) in [(None, 1), (Some(Progress::NoReplyNeeded), 0)] {
+    for (progress, unanswered) in [(None, 1), (Some(Detail::NoReplyNeeded), 0)] {
         let mut script = Script::new();
         script.chat(0, ContactId::NONE).items(1, &[REPLY]).items(2, &[Item::FromCustomer]);
         script.store(3, progress.into_iter().map(|progress| What::Progress(ContactId(1), progress)).collect()).end(3, Exit::Served);

@@ -1,5 +1,6 @@
 //! No statement does more work because more contacts are stored. Work is counted in steps of SQLite's virtual machine.
 
+use crate::blocks::{BLOCK, sum_contacts};
 use crate::change::{Change, What};
 use crate::fold::Changed;
 use crate::internal::{OpeningHours, open_stories, response_report, stay_report};
@@ -146,4 +147,26 @@ fn ten_times_the_contacts_make_no_statement_do_more() {
     let grown: Vec<_> =
         many.iter().filter(|(sql, steps)| **steps > 2 * few[*sql]).map(|(sql, steps)| (sql, few[sql], steps)).collect();
     assert!(grown.is_empty(), "{grown:#?}");
+}
+
+#[test]
+fn sums_spare_a_report_most_of_its_work_and_keep_their_encoding() {
+    let home = tempfile::tempdir().expect("a temporary directory");
+    let history = History::new(Settings::default(), home.path().into(), 0, b"secret", Arc::new(Node::default()));
+    project(&history, BLOCK..9 * BLOCK + 1, true);
+    let report = || {
+        STEPS.take();
+        let query = ReportQuery::new(Subject::Queues, vec![at(0), at(10 * BLOCK)]);
+        let total = history.report(TENANT, &query, at(100 * BLOCK)).expect("read").total;
+        (total, STEPS.take().values().sum::<i32>())
+    };
+    let (from_rows, steps_for_rows) = report();
+    sum_contacts(&history, &[TENANT]).expect("written");
+    let (from_sums, steps_for_sums) = report();
+    assert_eq!(from_sums, from_rows);
+    assert!(100 * steps_for_sums < steps_for_rows, "{steps_for_sums} and {steps_for_rows}");
+
+    let sql = "SELECT sums FROM contact_sum WHERE block = 1";
+    let stored = history.read(|db| db.all(sql, Vec::new(), |row| blake3::hash(row.blob(0)).to_string())).expect("read").concat();
+    assert_eq!(&stored[..16], "89c76d28454ea7e2", "a new encoding needs a migration that empties the stored sums");
 }

@@ -5,7 +5,7 @@
 //! and all contacts while the node is under pressure. A row names a contact and holds no text, so whatever is erased or has expired by
 //! its turn is never indexed.
 //!
-//! [`History::index_due`] works the queue off in the background, and [`History::index_all`] before a search.
+//! [`History::index_due`] works the queue off in the background, and [`index_for_search`] before a search if it is short.
 
 use crate::read::encrypted_items;
 use crate::rows::{conversation_of, upsert};
@@ -30,6 +30,8 @@ pub(crate) const BATCH: u64 = 128;
 /// How long one round in the background, and one search, work on the queue.
 const ROUND: Duration = Duration::from_millis(250);
 const BEFORE_SEARCH: Duration = Duration::from_secs(2);
+/// A search leaves a longer queue to the background.
+pub(crate) const SEARCH_QUEUE_MAX: u64 = 16 * BATCH;
 /// The newest e-mails of a contact that are read in full, and the part of each.
 const MAILS_MAX: usize = 32;
 const MAIL_BYTES_MAX: usize = 128 << 10;
@@ -127,6 +129,20 @@ pub fn index_backlog(history: &History, tenants: &[TenantId]) -> Result<u64, Err
     let mut count = 0;
     history.read(|db| db.each(sql, &sets, &mut |_, row| count += row.int(0)))?;
     Ok(count)
+}
+
+/// Brings the index up to date if that is little work. Otherwise it returns how many contacts a search may miss. Blocking.
+///
+/// # Errors
+/// The database cannot be read.
+pub fn index_for_search(history: &History, tenant: TenantId) -> Result<Option<u64>, Error> {
+    let sql = "SELECT count(*) FROM progress WHERE tenant = ?1 AND task > 'index' AND task < ?2";
+    let queued = || history.read(|db| Ok(db.int(sql, params![tenant.0, task(CONTACTS_MAX)])?.unwrap_or(0)));
+    match queued()? {
+        many if many > SEARCH_QUEUE_MAX => Ok(Some(many)),
+        _ if history.index_all(tenant) => Ok(None),
+        _ => queued().map(Some),
+    }
 }
 
 /// Who sent the customer's first e-mail among a contact's items, or else to whom an agent's first went, unless it is erased or has

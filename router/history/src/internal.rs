@@ -1,14 +1,15 @@
 //! Shared with other Tidegate crates only; not covered by the compatibility promise.
 
+pub use crate::blocks::sum_contacts;
 pub use crate::calls::{CallKey, CallSearch, PastCall, list_calls};
 pub use crate::heartbeat::has_live_writer;
-pub use crate::index::{first_address, first_sender, index_backlog, tenants_to_index};
+pub use crate::index::{first_address, first_sender, index_backlog, index_for_search, tenants_to_index};
 pub use crate::migrate::{Migration, MigrationError, migrate};
 pub use crate::password::{follow_password_file, is_same_database, password_in};
 pub use crate::planning::{
     AgentPeriod, Demand, FinishedStay, agent_periods, complete_since, demand, finished_stays, in_use_since, recent_stays,
 };
-pub use crate::pressure::is_under_pressure;
+pub use crate::pressure::{catch_up_if_near, is_under_pressure};
 pub use crate::report::{connect_rate, set_mail_targets, set_opening_hours};
 pub use crate::responses::{
     Durations, Grouping, OpeningHours, Resolution, ResponseMetrics, Story, Tags, contact_stories, open_stories, response_report,

@@ -8,6 +8,7 @@
 #![forbid(unsafe_code)]
 
 mod backfill;
+mod blocks;
 mod calls;
 mod change;
 mod clock;
@@ -22,6 +23,7 @@ mod inbox;
 mod index;
 #[doc(hidden)]
 pub mod internal;
+mod keys;
 mod migrate;
 mod password;
 #[cfg(test)]
@@ -42,9 +44,11 @@ mod schema;
 mod search;
 mod senders;
 mod shards;
+mod spill;
 mod sql;
 mod stays;
 mod store;
+mod sum;
 mod tenant;
 mod timeline;
 mod traffic;
@@ -287,12 +291,12 @@ impl History {
         let shared = Shared {
             pool: Pool::new(settings.database.unwrap_or_else(|| Database::Sqlite(dir.join(FILE))), settings.schema)
                 .with_password_file(settings.password_file),
+            inboxes: (0..cells).map(|_| Arc::new(Inbox::new(dir.clone()))).collect(),
             dir,
             host,
             search_key: blake3::derive_key("tidegate history search index 1", secret),
             retention: settings.retention.into(),
             retention_changes: Mutex::default(),
-            inboxes: (0..cells).map(|_| Arc::default()).collect(),
             writing_cells: Mutex::default(),
             shard: OnceLock::new(),
             others_since_ms: AtomicU64::new(0),

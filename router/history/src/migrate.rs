@@ -155,7 +155,9 @@ fn open_source(path: &Path) -> Result<(Box<Db>, Vec<Table>, u64), Error> {
     let mut db = Pool::new(Database::Sqlite(path.to_owned()), None).connect()?;
     db.begin(Access::Write)?;
     schema::upgrade(&mut *db, None)?;
-    let tables = schema::tables().map(|name| Table::describe(&mut *db, name)).collect::<Result<Vec<_>, _>>()?;
+    let mut tables = schema::tables().map(|name| Table::describe(&mut *db, name)).collect::<Result<Vec<_>, _>>()?;
+    // Copying the contacts changes this table, so it is copied and compared before them.
+    tables.sort_by_key(|table| table.name != "contact_sum");
     let mut identity = Checksum::default();
     db.scan("SELECT cell, seq, at_ms FROM log_cursor", params![], |row| {
         _ = identity.add(&[0, 1, 2].map(|column| Value::from(row.int(column))))
@@ -284,6 +286,8 @@ mod tests {
         let own = "FROM pragma_table_list t WHERE t.type IN ('table', 'virtual') AND t.name NOT LIKE 'sqlite_%' AND t.name <> 'schema_version'";
         let found = db.all(&format!("SELECT t.name {own} ORDER BY 1"), params![], |row| row.text(0).to_owned()).expect("read");
         let mut copied: Vec<_> = tables.iter().map(|table| table.name).collect();
+        // PostgreSQL has indexes in its place.
+        copied.push("contact_key");
         copied.sort_unstable();
         assert_eq!(found, copied);
         // A null text or blob would be copied as an empty one.

@@ -1,7 +1,7 @@
 //! Contacts that are stored under pressure and indexed later.
 
 use crate::growth_tests::{GAP_MS, Node, TENANT, project};
-use crate::index::{BATCH, index_backlog};
+use crate::index::{BATCH, SEARCH_QUEUE_MAX, index_backlog, index_for_search};
 use crate::internal::remove_tenants;
 use crate::sql::params;
 use crate::{History, Retention, Search, Settings};
@@ -47,6 +47,23 @@ fn indexing_trickles_under_pressure_and_catches_up_after_a_restart() {
     let (history, _) = open(home.path(), Retention::default());
     while !history.index_all(TENANT) {}
     assert_eq!((found(&history).len() as u64, backlog(&history)), (all, 0));
+}
+
+#[test]
+fn a_search_leaves_a_long_queue_to_the_background_and_says_how_long_it_is() {
+    let home = tempfile::tempdir().expect("a temporary directory");
+    let (history, node) = open(home.path(), Retention::default());
+    project(&history, 1..SEARCH_QUEUE_MAX + 2, true);
+    assert_eq!((index_for_search(&history, TENANT), count(&history, "search")), (Ok(Some(SEARCH_QUEUE_MAX + 1)), 0));
+
+    node.is_overloaded.store(true, Ordering::Relaxed);
+    while backlog(&history) > SEARCH_QUEUE_MAX {
+        history.index_due(TENANT).expect("written");
+    }
+    let before = backlog(&history);
+    assert_eq!(index_for_search(&history, TENANT), Ok(Some(before - BATCH)));
+    while index_for_search(&history, TENANT).expect("read").is_some() {}
+    assert_eq!(count(&history, "search"), SEARCH_QUEUE_MAX + 1);
 }
 
 #[test]

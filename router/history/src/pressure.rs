@@ -29,3 +29,8 @@ impl Shared {
 pub fn is_under_pressure(history: &History) -> bool {
     history.shared.is_under_pressure()
 }
+
+/// As [`History::catch_up`], but false at once if the history is too far behind for a short wait to help. Blocking.
+pub fn catch_up_if_near(history: &History) -> bool {
+    !history.shared.inboxes.iter().any(|inbox| inbox.is_far_behind()) && history.catch_up()
+}

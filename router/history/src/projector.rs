@@ -7,6 +7,7 @@ use crate::backfill::{self, Gap};
 use crate::change::{Change, Queue, What};
 use crate::fold::{Changed, Open};
 use crate::inbox::Inbox;
+use crate::keys::of_conversation;
 use crate::rows::{CONTACT, Contact, conversation_text};
 use crate::shards::{CAME, LEFT, task_of};
 use crate::sql::{Db, params};
@@ -343,7 +344,10 @@ impl Reread for Reader<'_> {
         self.queue.push(step);
         if self.queue.changes.len() >= BATCH || self.queue.bytes > crate::change::QUEUE_BYTES_MAX / 2 {
             self.done = projector.store(&mut self.queue);
-            projector.inbox.take_into(&mut projector.backlog);
+            // The replay ends where the backlog begins, unless the inbox has lost entries after that.
+            if !projector.inbox.has_all_after(projector.backlog.last) {
+                projector.inbox.take_into(&mut projector.backlog);
+            }
             if projector.inbox.is_closed() {
                 return false;
             }
@@ -357,8 +361,8 @@ fn find_reopened(db: &mut Db, tenant: TenantId, open: &mut Open, id: ContactId) 
     let unlinked =
         open.contacts.get(&id).filter(|(contact, _)| contact.direction == Direction::Internal && contact.reopens.is_none());
     let Some(conversation) = unlinked.map(|(contact, _)| contact.conversation) else { return Ok(()) };
-    let sql = "SELECT max(id) FROM contact WHERE tenant = ?1 AND conversation = ?2 AND id < ?3";
-    let stored = db.int(sql, params![tenant.0, conversation_text(conversation), id.0])?.map(ContactId);
+    let sql = format!("SELECT max(id) FROM {} c WHERE id < ?3", of_conversation(db.dialect()));
+    let stored = db.int(&sql, params![tenant.0, conversation_text(conversation), id.0])?.map(ContactId);
     let unstored = open.contacts.iter().filter(|(other, (contact, _))| **other < id && contact.conversation == conversation);
     let earlier = unstored.map(|(other, _)| *other).chain(stored).max();
     if let Some(((contact, _), earlier)) = open.contacts.get_mut(&id).zip(earlier) {

@@ -1,5 +1,6 @@
 //! Reads transcripts, files, names and the wall's counts.
 
+use crate::keys::of_conversation;
 use crate::people::FormerAgents;
 use crate::rows::{CONTACT, Contact, Content, HOUR_MS, conversation_of, conversation_text, exit_of};
 use crate::sql::{Db, Row, params};
@@ -123,18 +124,20 @@ impl Shared {
         tenant: TenantId,
         contacts: &[(ContactId, ConversationId)],
     ) -> Result<Vec<Option<TranscriptItem>>, Error> {
-        let sql = "SELECT n, at_ms, item, body
-                   FROM (SELECT id FROM contact WHERE tenant = ?1 AND conversation = ?2 AND id + 0 < ?3 ORDER BY id DESC LIMIT 32) c
-                   CROSS JOIN item i WHERE i.tenant = ?1 AND i.contact = c.id AND i.item = ?4
-                   UNION ALL SELECT n, at_ms, item, body FROM item WHERE tenant = ?1 AND contact = 0 AND conversation = ?2 AND item = ?4
-                   ORDER BY at_ms, n";
+        let sql = format!(
+            "SELECT n, at_ms, item, body FROM (SELECT id FROM {} c WHERE id + 0 < ?3 ORDER BY id DESC LIMIT 32) c
+             CROSS JOIN item i WHERE i.tenant = ?1 AND i.contact = c.id AND i.item = ?4
+             UNION ALL SELECT n, at_ms, item, body FROM item WHERE tenant = ?1 AND contact = 0 AND conversation = ?2 AND item = ?4
+             ORDER BY at_ms, n",
+            of_conversation(db.dialect())
+        );
         let profile = serde_json::to_string(&Item::Annotated { kind: Annotation::Profile }).unwrap_or_default();
         let sets: Vec<_> = contacts
             .iter()
             .map(|(contact, conversation)| params![tenant.0, conversation_text(*conversation), contact.0, &*profile])
             .collect();
         let mut found = vec![None; contacts.len()];
-        db.bulk(sql, &sets, &mut |place, row| found[place] = item_of(row)).map(|()| found)
+        db.bulk(&sql, &sets, &mut |place, row| found[place] = item_of(row)).map(|()| found)
     }
 
     /// What campaigns sent to each contact's customer since the contact before it, decrypted.
@@ -144,7 +147,7 @@ impl Shared {
         tenant: TenantId,
         contacts: &[(ContactId, ConversationId)],
     ) -> Result<Vec<Vec<TranscriptItem>>, Error> {
-        let before = "FROM contact WHERE tenant = ?1 AND conversation = ?2 AND id + 0 < ?3";
+        let before = format!("FROM {} c WHERE id + 0 < ?3", of_conversation(db.dialect()));
         let sql = format!(
             "SELECT n, at_ms, item, body FROM (SELECT id, ended_ms {before} ORDER BY id DESC LIMIT 1) c
              CROSS JOIN item i WHERE i.tenant = ?1 AND i.contact = c.id AND i.item = ?4 AND i.at_ms >= c.ended_ms
@@ -225,9 +228,9 @@ pub(crate) fn encrypted_items(
 
 /// A conversation's items that meet a condition, as they are stored, oldest first.
 fn stored_items(db: &mut Db, tenant: TenantId, conversation: ConversationId, only: &str) -> Result<Vec<TranscriptItem>, Error> {
+    let contacts = of_conversation(db.dialect());
     let sql = format!(
-        "SELECT n, at_ms, item, body FROM contact c CROSS JOIN item i
-         WHERE c.tenant = ?1 AND c.conversation = ?2 AND i.tenant = ?1 AND i.contact = c.id {only}
+        "SELECT n, at_ms, item, body FROM {contacts} c CROSS JOIN item i WHERE i.tenant = ?1 AND i.contact = c.id {only}
          UNION ALL SELECT n, at_ms, item, body FROM item WHERE tenant = ?1 AND contact = 0 AND conversation = ?2 {only}
          ORDER BY at_ms, n"
     );
@@ -260,8 +263,8 @@ impl History {
         let sql = "SELECT n FROM item WHERE tenant = ?1 AND contact = ?3 AND conversation = ?2 ORDER BY at_ms DESC, n DESC LIMIT 1";
         self.read(|db| {
             let text = conversation_text(conversation);
-            let last = "SELECT id FROM contact WHERE tenant = ?1 AND conversation = ?2 ORDER BY id DESC LIMIT 1";
-            let contact = db.int(last, params![tenant.0, &*text])?;
+            let last = format!("SELECT id FROM {} c ORDER BY id DESC LIMIT 1", of_conversation(db.dialect()));
+            let contact = db.int(&last, params![tenant.0, &*text])?;
             Ok(db.int(sql, params![tenant.0, if contact.is_some() { "" } else { &*text }, contact.unwrap_or(0)])?.unwrap_or(0)
                 as u32)
         })

@@ -1,18 +1,20 @@
 //! Reports by queue, channel account or agent. Contacts are counted by the code that counts them in the simulator.
 
+use crate::blocks::{self, IS_OUTBOUND_CALL, Rest};
 use crate::fold::STATES;
 use crate::people::FormerAgents;
 use crate::responses::OpeningHours;
-use crate::rows::{HOUR_MS, SEGMENT, Segment, answers_of, automation_of, direction_of, exit_of};
+use crate::rows::{HOUR_MS, SEGMENT, Segment, answers_of, direction_of, exit_of};
 use crate::search::{Conditions, ids_within, within};
 use crate::sql::{Db, Row, params};
+use crate::sum::{BEGAN_ANSWERED, Call, Ending, Stage, Sum, WAS_ANSWERED, WHOLE, columns, judged_as};
 use crate::{Error, History};
 use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 use tidegate_model::policy::Target;
 use tidegate_model::record::{Direction, Exit};
 use tidegate_model::{AccountId, ContactId, Millis, QueueName, ReasonName, SeatId, TenantId, Timestamp};
-use tidegate_outcomes::internal::{counted_exit, record_as};
+use tidegate_outcomes::internal::record_as;
 use tidegate_outcomes::{Automation, Counts, Judged, Known, Passage};
 
 /// Contacts that one report may cover.
@@ -21,18 +23,6 @@ const CONTACTS_MAX: u64 = 10_000_000;
 pub(crate) const ROWS_MAX: usize = 100_000;
 /// Why a campaign's preview ends without a call.
 const UNDIALLED: [ReasonName; 2] = [ReasonName::of("skipped"), ReasonName::of("cancelled")];
-/// Whether a contact is an outbound call that was answered although its exit does not say so: it was transferred, has the answer in
-/// its transcript, or has a campaign's row. A campaign's unanswered calls have exits of their own.
-const WAS_ANSWERED: &str = r#"CASE
-    WHEN direction <> 'outbound' OR is_call = 0 OR outcome IN ('', 'served', 'customer_left', 'not_connected') THEN 0
-    WHEN transfers > 0 THEN transfers
-    WHEN outcome = 'cancelled' THEN 0
-    ELSE (SELECT count(*) FROM item i WHERE i.tenant = ?1 AND i.contact = contact.id
-          AND (i.item LIKE '%"Answered"%' OR i.item LIKE '%"TaskData"%')) END"#;
-/// Whether a contact is a campaign's call that began only with its answer. A preview has its row as its second item, before any call.
-const BEGAN_ANSWERED: &str = r#"CASE
-    WHEN direction <> 'outbound' OR is_call = 0 THEN 0
-    ELSE (SELECT count(*) FROM item i WHERE i.tenant = ?1 AND i.contact = contact.id AND i.n > 2 AND i.item LIKE '%"TaskData"%') END"#;
 /// When a contact's last agent accepted it.
 pub(crate) const ACCEPTED: &str = "COALESCE((SELECT max(s.accepted_ms) FROM segment s
                                   WHERE s.tenant = ?1 AND s.contact = contact.id AND s.agent = contact.agent), began_ms)";
@@ -220,6 +210,51 @@ impl Metrics {
         (available + handling + wrap_up > 0.0).then(|| (handling + wrap_up) / (available + handling + wrap_up))
     }
 
+    /// `age` is the time since they ended, and `within` their acceptable wait.
+    fn add_ended(&mut self, sum: &Sum, ending: &Ending, age: Millis, within: Millis) {
+        let count = sum.waits.len() as u64;
+        let contacts = self.counts.contacts;
+        for wait in sum.waits.iter().filter(|_| ending.has_wait) {
+            let passage =
+                Passage { arrived_ms: 0, asked_ms: ending.has_asked.then_some(0), left_queue_ms: wait.0, exit: ending.exit };
+            record_as(&mut self.counts, &passage, ending.counted, within.0);
+        }
+        self.counts.contacts = contacts;
+        self.transfers += sum.transfers;
+        if ending.is_handled && ending.direction == Direction::Outbound {
+            self.add_outbound_handling(Some(ending.exit), count, Millis(sum.talk.0 + sum.wrap_up.0));
+        } else if ending.is_handled {
+            self.handled += count;
+            self.talk.0 += sum.talk.0;
+            self.wrap_up.0 += sum.wrap_up.0;
+        }
+        if ending.has_rest {
+            (0..count).for_each(|_| self.add_outcome(ending, age));
+        }
+    }
+
+    fn add_outcome(&mut self, ending: &Ending, age: Millis) {
+        let Ending { exit, direction, answers, again_after, .. } = *ending;
+        self.counts.contacts += 1;
+        self.cancelled += u64::from(matches!(exit, Exit::Cancelled(_)));
+        self.missed += u64::from(exit == Exit::Missed && ending.has_asked);
+        self.abandoned_in_menu += u64::from(exit == Exit::AbandonedInMenu);
+        self.internal += u64::from(direction == Direction::Internal);
+        self.outbound += u64::from(direction == Direction::Outbound);
+        if let Some(Call { was_answered, began_answered }) = ending.call {
+            self.add_dial(ending.counted, was_answered, began_answered);
+        }
+        if direction == Direction::Inbound {
+            let automation = ending.automation();
+            let solved = answers[0].map(|word| word.value() == 1);
+            self.judged.record(&Known { exit, solved, again_after, age }, automation);
+            self.ai_confirmed += u64::from(automation == Automation::Contained && ending.is_confirmed);
+            self.ai_unanswered += u64::from(automation == Automation::Unserved && exit == Exit::Missed);
+        }
+        self.judged.surveys.score(answers.into_iter().flatten());
+        self.add_disposition(ending.disposition);
+    }
+
     fn add_dial(&mut self, exit: Exit, was_answered: bool, began_answered: bool) {
         if matches!(exit, Exit::Cancelled(_)) && !was_answered {
             return;
@@ -232,10 +267,10 @@ impl Metrics {
         }
     }
 
-    fn add_outbound_handling(&mut self, exit: Option<Exit>, time: Millis) {
+    fn add_outbound_handling(&mut self, exit: Option<Exit>, contacts: u64, time: Millis) {
         let is_undialled = UNDIALLED.iter().any(|reason| exit == Some(Exit::Cancelled(*reason)));
         if !is_undialled && !matches!(exit, Some(Exit::NotConnected(_))) {
-            self.outbound_handled += 1;
+            self.outbound_handled += contacts;
             self.outbound_handle_time.0 += time.0;
         }
     }
@@ -339,7 +374,7 @@ impl Builder<'_> {
     fn parts(&self) -> (Conditions, String) {
         let query = self.query;
         let Some(agent) = query.agent.filter(|_| query.subject != Subject::Agents) else {
-            return (query.filtered(self.tenant, ACCEPTED), "talk_ms, wrap_up_ms, transfers, id, id".to_owned());
+            return (query.filtered(self.tenant, ACCEPTED), WHOLE.to_owned());
         };
         let seated = |time: &str| within(time, query.tenure.as_ref());
         let turns = format!(
@@ -363,102 +398,69 @@ impl Builder<'_> {
     }
 
     fn contacts(&mut self, db: &mut Db, ids: Range<u64>) -> Result<(), Error> {
+        let query = self.query;
         let (mut wanted, part) = self.parts();
-        wanted.and("id >= {}", Some(ids.start)).and("id < {}", Some(ids.end));
-        let boundaries = &self.query.boundaries;
+        let boundaries = &query.boundaries;
         wanted.and("began_ms + 0 >= {}", boundaries.first().copied()).and("began_ms + 0 < {}", boundaries.last().copied());
-        let subject = match self.query.subject {
-            Subject::Queues => "queue",
-            Subject::Channels => "account",
-            Subject::Agents => {
-                let sql =
-                    format!("SELECT agent, began_ms, solved, satisfied, recommends, {ACCEPTED} FROM contact WHERE {}", wanted.sql);
-                return db.scan(&format!("{sql} AND agent <> 0 AND satisfied IS NOT NULL"), wanted.params, |row| {
-                    let answers = answers_of(row, 2);
-                    self.add_of(Timestamp(row.int(1)), (row.int(0), Timestamp(row.int(5))), |metrics| {
-                        _ = metrics.judged.surveys.score(answers.into_iter().flatten())
-                    });
+        let among = format!("{} AND id >= ?{} AND id < ?{}", wanted.sql, wanted.params.len() + 1, wanted.params.len() + 2);
+        let params_of = |ids: &Range<u64>| [wanted.params.clone(), params![ids.start, ids.end]].concat();
+        if query.subject == Subject::Agents {
+            let sql = format!("SELECT agent, began_ms, solved, satisfied, recommends, {ACCEPTED} FROM contact WHERE {among}");
+            return db.scan(&format!("{sql} AND agent <> 0 AND satisfied IS NOT NULL"), params_of(&ids), |row| {
+                let answers = answers_of(row, 2);
+                self.add_of(Timestamp(row.int(1)), (row.int(0), Timestamp(row.int(5))), |metrics| {
+                    _ = metrics.judged.surveys.score(answers.into_iter().flatten())
                 });
-            }
+            });
+        }
+        // Sums know neither agents nor when a wait began.
+        let rest = if query.agent.is_none() && query.tenure.is_none() && query.hours.is_always_open() {
+            blocks::read(db, self.tenant, ids, |sums| self.block(sums))?
+        } else {
+            Rest { all: Vec::from([ids]), ..Rest::default() }
         };
-        let sql = format!(
-            "SELECT {subject}, began_ms, ticket_due_ms, ended_ms, outcome, requested_ms, assigned_ms, queue, automation, returned_ms,
-                    solved, satisfied, recommends, disposition, reason, direction, is_call, is_waiting,
-                    {WAS_ANSWERED}, {BEGAN_ANSWERED}, account, {part}, closed_by_timer, by_ai, by_human
-             FROM contact WHERE {}",
-            wanted.sql
-        );
-        db.scan(&sql, wanted.params, |row| self.contact(row))
+        for (ranges, only) in [(rest.all, "true"), (rest.outbound_calls, IS_OUTBOUND_CALL)] {
+            let sql = format!("SELECT {} FROM contact WHERE {among} AND {only}", columns(&part));
+            db.each(&sql, &ranges.iter().map(params_of).collect::<Vec<_>>(), &mut |_, row| {
+                if let Some(contact) = Sum::read(row, &query.hours, self.is_for_ai) {
+                    self.sum(&contact);
+                }
+            })?;
+        }
+        Ok(())
     }
 
-    fn contact(&mut self, row: &dyn Row) {
-        let (subject, began) = (row.int(0), Timestamp(row.int(1)));
-        let queue = QueueName(row.int(7));
-        let direction = direction_of(row.text(15));
-        let [has_wait, has_rest] = [24, 25].map(|column| row.optional(column).is_some());
-        if row.optional(2).is_some() {
-            if has_rest {
-                self.add(began, subject, |metrics| metrics.tickets += 1);
-            }
-            return;
-        }
-        let Some(ended) = row.time(3) else {
-            let has_entered = row.optional(5).or(row.optional(6)).is_some();
-            let is_scheduled = direction == Direction::Inbound && !queue.is_none() && !has_entered;
-            if has_rest && !is_scheduled {
-                // Customers wait longer for people than for the AI agent, so ended contacts alone would flatter its containment.
-                let has_left_ai = direction == Direction::Inbound && row.int(27) > 0 && row.int(28) + row.int(17) > 0;
-                self.add(began, subject, |metrics| {
-                    metrics.open += 1;
-                    metrics.judged.containment.had += u64::from(has_left_ai);
-                });
-            }
-            return;
+    /// Counts the wanted ones among a block's sums, unless a boundary or a limit of age runs through one of them.
+    fn block(&mut self, sums: &[Sum]) -> bool {
+        let query = self.query;
+        let place = |at: Timestamp| query.boundaries.partition_point(|start| *start <= at);
+        let age = |ended: Timestamp| judged_as(self.now.since(ended));
+        let is_whole = sums.iter().all(|sum| place(sum.began[0]) == place(sum.began[1]) && age(sum.ended[0]) == age(sum.ended[1]));
+        let is_wanted = |sum: &&Sum| {
+            (1..query.boundaries.len()).contains(&place(sum.began[0]))
+                && query.queue.is_none_or(|queue| queue == sum.kind.queue)
+                && query.accounts.as_ref().is_none_or(|accounts| accounts.contains(&sum.kind.account))
         };
-        let Some(exit) = exit_of(row.text(4), row.int(14)) else { return };
-        let left_queue = row.time(6).unwrap_or(ended);
-        let left_queue = row.time(5).map_or(left_queue, |asked| asked + self.query.wait(queue, &(asked..left_queue)));
-        let passage = Passage { arrived_ms: began.0, asked_ms: row.optional(5), left_queue_ms: left_queue.0, exit };
-        let within = self.query.acceptable_wait(queue, AccountId(row.int(20) as u32)).0;
-        let (automation, answers) = (automation_of(row.text(8)), answers_of(row, 10));
-        let (solved, again_after) = (answers[0].map(|word| word.value() == 1), row.time(9).map(|at| at.since(ended)));
-        let known = Known { exit, solved, again_after, age: self.now.since(ended) };
-        let [talk, wrap_up] = [21, 22].map(|column| if self.is_for_ai { 0 } else { row.int(column) });
-        let is_dialled = direction == Direction::Outbound && row.int(16) > 0;
-        let counted = counted_exit(exit, row.optional(6).is_some() && row.int(17) == 0);
-        self.add(began, subject, |metrics| {
-            let contacts = metrics.counts.contacts;
-            if has_wait {
-                record_as(&mut metrics.counts, &passage, counted, within);
+        if is_whole {
+            sums.iter().filter(is_wanted).for_each(|sum| self.sum(sum));
+        }
+        is_whole
+    }
+
+    fn sum(&mut self, sum: &Sum) {
+        let kind = &sum.kind;
+        let subject = if self.query.subject == Subject::Queues { kind.queue.0 } else { kind.account.0.into() };
+        let count = sum.waits.len() as u64;
+        let age = self.now.since(sum.ended[0]);
+        let within = self.query.acceptable_wait(kind.queue, kind.account);
+        self.add(sum.began[0], subject, |metrics| match &kind.stage {
+            Stage::Ticket => metrics.tickets += count,
+            Stage::Open { has_left_ai } => {
+                metrics.open += count;
+                // Customers wait longer for people than for the AI agent, so ended contacts alone would flatter its containment.
+                metrics.judged.containment.had += count * u64::from(*has_left_ai);
             }
-            metrics.counts.contacts = contacts + u64::from(has_rest);
-            metrics.transfers += row.int(23);
-            if direction != Direction::Outbound {
-                metrics.handled += u64::from(talk + wrap_up > 0);
-                metrics.talk.0 += talk;
-                metrics.wrap_up.0 += wrap_up;
-            } else if talk + wrap_up > 0 {
-                metrics.add_outbound_handling(Some(exit), Millis(talk + wrap_up));
-            }
-            if !has_rest {
-                return;
-            }
-            metrics.cancelled += u64::from(matches!(exit, Exit::Cancelled(_)));
-            metrics.missed += u64::from(exit == Exit::Missed && passage.asked_ms.is_some());
-            metrics.abandoned_in_menu += u64::from(exit == Exit::AbandonedInMenu);
-            metrics.internal += u64::from(direction == Direction::Internal);
-            metrics.outbound += u64::from(direction == Direction::Outbound);
-            if is_dialled || matches!(exit, Exit::NotConnected(_)) {
-                metrics.add_dial(counted, row.int(18) > 0, row.int(19) > 0);
-            }
-            if direction == Direction::Inbound {
-                metrics.judged.record(&known, automation);
-                let has_said_so = solved.unwrap_or(exit == Exit::Served && row.int(26) == 0 && row.int(27) > 0);
-                metrics.ai_confirmed += u64::from(automation == Automation::Contained && has_said_so);
-                metrics.ai_unanswered += u64::from(automation == Automation::Unserved && exit == Exit::Missed);
-            }
-            metrics.judged.surveys.score(answers.into_iter().flatten());
-            metrics.add_disposition(ReasonName(row.int(13)));
+            Stage::Ended(ending) => metrics.add_ended(sum, ending, age, within),
         });
     }
 
@@ -530,7 +532,7 @@ impl Builder<'_> {
             let Some((talk, wrap_up)) = part.times else { continue };
             self.add(part.offered_at, part.agent.0.0, |metrics| {
                 if part.is_outbound {
-                    metrics.add_outbound_handling(part.exit, Millis(talk.0 + wrap_up.0));
+                    metrics.add_outbound_handling(part.exit, 1, Millis(talk.0 + wrap_up.0));
                 } else {
                     metrics.handled += 1;
                     metrics.talk.0 += talk.0;

@@ -2,6 +2,7 @@
 //!
 //! They are worked out from the stored items when they are asked for, so a late bounce or a reopening corrects them.
 
+use crate::keys::of_conversation;
 use crate::read::{Labels, item_of};
 use crate::report::{ACCEPTED, ROWS_MAX, ReportQuery, too_large};
 use crate::rows::{CONTACT, Contact, conversation_text};
@@ -39,6 +40,10 @@ impl OpeningHours {
         let place = |name: &String| policy.hours.iter().position(|hours| hours.name == *name);
         let places = policy.queues.iter().filter_map(|queue| Some((QueueName::of(&queue.name), place(queue.hours.as_ref()?)?)));
         Self { hours: policy.hours.clone(), places: places.collect() }
+    }
+
+    pub(crate) fn is_always_open(&self) -> bool {
+        self.places.is_empty()
     }
 
     /// The length of some periods together: by the clock, and while the queue was open.
@@ -268,8 +273,8 @@ pub fn open_stories(history: &History, tenant: TenantId, query: &ReportQuery, mu
         let mut open = db.all(&sql, wanted.params, Contact::read)?;
         for contact in &mut open {
             let Some((.., from)) = contact.ticket else { continue };
-            let sql = "SELECT account FROM contact WHERE tenant = ?1 AND conversation = ?2 ORDER BY id DESC LIMIT 1";
-            let account = db.all(sql, params![tenant.0, conversation_text(from)], |row| AccountId(row.int(0) as u32))?.pop();
+            let sql = format!("SELECT account, id FROM {} c ORDER BY id DESC LIMIT 1", of_conversation(db.dialect()));
+            let account = db.all(&sql, params![tenant.0, conversation_text(from)], |row| AccountId(row.int(0) as u32))?.pop();
             contact.account = account.unwrap_or(contact.account);
         }
         open.retain(|contact| query.accounts.as_ref().is_none_or(|accounts| accounts.contains(&contact.account)));

@@ -141,7 +141,9 @@ impl History {
         let sets: Vec<_> = conversations.iter().map(|conversation| params![tenant.0, conversation_text(*conversation)]).collect();
         let mut is_idle = vec![true; sets.len()];
         self.read(|db| {
-            db.each(&under_key(), &sets, &mut |place, row| is_idle[place] &= row.time(2).is_some_and(|ended| ended < since))
+            db.each(&under_key(db.dialect()), &sets, &mut |place, row| {
+                is_idle[place] &= row.time(2).is_some_and(|ended| ended < since)
+            })
         })?;
         Ok(conversations.iter().zip(is_idle).filter(|(_, is_idle)| *is_idle).map(|(conversation, _)| *conversation).collect())
     }

@@ -4,16 +4,18 @@ use crate::Error;
 use crate::sql::{Access, Db, Dialect, params};
 
 /// In order; the version of a schema is the number of those that it has.
-const MIGRATIONS: [&str; 5] = [
+const MIGRATIONS: [&str; 6] = [
     include_str!("migrations/001.sql"),
     include_str!("migrations/002.sql"),
     include_str!("migrations/003.sql"),
     include_str!("migrations/004.sql"),
     include_str!("migrations/005.sql"),
+    include_str!("migrations/006.sql"),
 ];
 
 /// Each mark in a migration, with its text for SQLite and for PostgreSQL.
-const MARKS: [(&str, &str, &str); 7] = [
+const MARKS: [(&str, &str, &str); 8] = [
+    ("@postgres@", "-- ", ""),
     ("@sqlite@", "", "-- "),
     ("@replace@", "", "OR REPLACE"),
     ("@clustered@", "WITHOUT ROWID", ""),
@@ -35,9 +37,9 @@ const STATISTICS: &str = "ANALYZE sqlite_schema; DELETE FROM sqlite_stat1;
     WHERE t.type = 'table' AND c.seqno = 0 AND c.name = 'tenant';
     ANALYZE sqlite_schema";
 
-/// The tables that hold rows of the history.
+/// The tables that hold rows of the history in both databases.
 pub(crate) fn tables() -> impl Iterator<Item = &'static str> {
-    let created = MIGRATIONS.into_iter().flat_map(|sql| sql.split("CREATE TABLE ").skip(1));
+    let created = MIGRATIONS.into_iter().flat_map(|sql| sql.split("\nCREATE TABLE ").skip(1));
     created.filter_map(|rest| rest.split_whitespace().next()).chain(["search"])
 }
 

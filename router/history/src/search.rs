@@ -6,6 +6,7 @@
 pub(crate) use crate::index::row_id;
 
 use crate::index::{reference_of, text_of};
+use crate::keys::Key;
 use crate::report::{FIRST_ACCEPTED, first_agent};
 use crate::rows::{CONTACT, Contact, SEGMENT, Segment, conversation_text, customer_text};
 use crate::sql::{Db, Dialect, Value, params};
@@ -283,18 +284,19 @@ impl Shared {
         ids: &Range<u64>,
     ) -> Result<Vec<Contact>, Error> {
         let (mut wanted, accepted) = (Conditions::new(tenant), within("s.accepted_ms", search.tenure.as_ref()));
+        let dialect = db.dialect();
         if let Some((customers, conversations)) = &search.among {
             // The ids are hexadecimal, and the first of each list is nobody's.
-            let customers = customers.iter().fold("'-'".to_owned(), |list, id| format!("{list}, '{}'", customer_text(*id)));
-            let threads = conversations.iter().fold("'-'".to_owned(), |list, id| format!("{list}, '{}'", conversation_text(*id)));
+            let quoted = |ids: Vec<String>| Vec::from_iter(["-".to_owned()].iter().chain(&ids).map(|id| format!("'{id}'")));
             wanted.sql += &format!(
-                " AND id IN (SELECT id FROM contact WHERE tenant = ?1 AND customer IN ({customers}) AND customer <> ''
-                             UNION SELECT id FROM contact WHERE tenant = ?1 AND conversation IN ({threads}))"
+                " AND id IN (SELECT id FROM {} a UNION SELECT id FROM {} b)",
+                Key::Customer.contacts(dialect, &quoted(customers.iter().copied().map(customer_text).collect())),
+                Key::Conversation.contacts(dialect, &quoted(conversations.iter().copied().map(conversation_text).collect())),
             );
         }
         wanted
-            .and("customer = {} AND customer <> ''", search.customer.map(customer_text))
-            .and("conversation = {}", search.conversation.map(conversation_text))
+            .and(&Key::Customer.condition(dialect, &["{}"]), search.customer.map(customer_text))
+            .and(&Key::Conversation.condition(dialect, &["{}"]), search.conversation.map(conversation_text))
             .and("began_ms + 0 >= {}", search.began().0)
             .and("began_ms + 0 < {}", search.began().1)
             .and("outcome = {}", search.outcome.map(Exit::slug))
@@ -324,7 +326,7 @@ impl Shared {
         let (from, order, range) = if clauses.is_empty() {
             ("contact c", "id", ids.clone())
         } else {
-            self.ask_index(db.dialect(), tenant, clauses, &mut wanted);
+            self.ask_index(dialect, tenant, clauses, &mut wanted);
             wanted.and("id = search.rowid - {}", Some(row_id(tenant, 0)));
             ("search CROSS JOIN contact c", "search.rowid", row_id(tenant, ids.start)..row_id(tenant, ids.end))
         };

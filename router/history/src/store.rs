@@ -3,6 +3,7 @@
 use crate::clock::Jump;
 use crate::fold::{Agent, Changed, Open};
 use crate::index::OPEN_DELAY;
+use crate::keys::{Key, of_conversation};
 use crate::rows::{
     CONTACT, Contact, Content, REWRITE_CONTACT, SEGMENT, Segment, Stay, WRITE_CONTACT, WRITE_SEGMENT, conversation_text,
     customer_text, sender_of, upsert,
@@ -174,7 +175,7 @@ fn write_items(
     let ask = |place: &usize| params![tenant.0, conversation_text(changed.items[*place].conversation), changed.items[*place].at];
     let mut gained = BTreeMap::new();
     db.bulk(
-        "SELECT id, ended_ms FROM contact WHERE tenant = ?1 AND conversation = ?2 AND began_ms + 0 <= ?3 ORDER BY id DESC LIMIT 1",
+        &format!("SELECT id, ended_ms FROM {} c WHERE began_ms + 0 <= ?3 ORDER BY id DESC LIMIT 1", of_conversation(db.dialect())),
         &loose.iter().map(ask).collect::<Vec<_>>(),
         &mut |place, row| {
             let (new, contact) = (&changed.items[loose[place]], ContactId(row.int(0)));
@@ -220,10 +221,11 @@ fn mark_returns(db: &mut Db, tenant: TenantId, contacts: Vec<&Contact>) -> Resul
         contacts.iter().filter(|contact| !contact.customer.is_none()).map(|contact| (customer_text(contact.customer), *contact));
     // Most customers are new, so looking first leaves few rows to update.
     let mut returns = Vec::new();
-    for (same, keys) in [("conversation = ?2", conversations), ("customer = ?2 AND customer <> ''", customers.collect())] {
+    for (key, keys) in [(Key::Conversation, conversations), (Key::Customer, customers.collect())] {
         let sql = format!(
-            "SELECT id, ended_ms FROM contact WHERE tenant = ?1 AND {same} AND id < ?3 AND ended_ms + 0 <= ?4 AND ticket_due_ms IS NULL
-             AND direction = 'inbound' ORDER BY id DESC LIMIT 1"
+            "SELECT id, ended_ms FROM {} c WHERE id < ?3 AND ended_ms + 0 <= ?4 AND ticket_due_ms IS NULL
+             AND direction = 'inbound' ORDER BY id DESC LIMIT 1",
+            key.contacts(db.dialect(), &["?2"])
         );
         let sets: Vec<_> =
             keys.iter().map(|(key, contact)| params![tenant.0, key.as_str(), contact.id.0, contact.began_at]).collect();

@@ -1,6 +1,7 @@
 //! One tenant as a whole: listing its conversations for an export, and removing all of its rows.
 
 use crate::index::{row_id, task};
+use crate::keys::{Key, next_conversations};
 use crate::rows::{CONTACT, Contact, conversation_of, conversation_text};
 use crate::sql::{Db, Dialect, params};
 use crate::{Error, History};
@@ -9,8 +10,9 @@ use tidegate_model::{ConversationId, TenantId};
 /// Rows in one transaction, give or take those with the same key.
 const BATCH: u64 = 4_096;
 /// The tables that grow with traffic, each with the column that follows `tenant` in its primary key.
-const LARGE: [(&str, &str); 8] = [
+const LARGE: [(&str, &str); 9] = [
     ("contact", "id"),
+    ("contact_sum", "block"),
     ("item", "contact"),
     ("segment", "contact"),
     ("stay", "contact"),
@@ -31,22 +33,18 @@ pub fn conversations_after(
     after: ConversationId,
     max: u64,
 ) -> Result<Vec<(ConversationId, Vec<Contact>)>, Error> {
-    let page = |table: &str, only: &str| {
-        format!(
-            "SELECT DISTINCT conversation FROM {table} WHERE tenant = ?1 {only} AND conversation > ?2 ORDER BY conversation LIMIT ?3"
-        )
-    };
     // A conversation may have items and no contact.
-    let sql = format!(
-        "SELECT * FROM ({}) a UNION SELECT * FROM ({}) b ORDER BY 1 LIMIT ?3",
-        page("contact", ""),
-        page("item", "AND contact = 0")
-    );
+    let of_items = "SELECT DISTINCT conversation FROM item WHERE tenant = ?1 AND contact = 0 AND conversation > ?2 ORDER BY conversation LIMIT ?3";
     history.read(|db| {
+        let sql = format!(
+            "SELECT * FROM ({}) a UNION SELECT * FROM ({of_items}) b ORDER BY 1 LIMIT ?3",
+            next_conversations(db.dialect())
+        );
         let read = |row: &dyn crate::sql::Row| (conversation_of(row.text(0)), Vec::new());
         let mut found = db.all(&sql, params![tenant.0, conversation_text(after), max], read)?;
         let sets: Vec<_> = found.iter().map(|(id, _)| params![tenant.0, conversation_text(*id)]).collect();
-        let contacts = format!("SELECT {} FROM contact WHERE tenant = ?1 AND conversation = ?2 ORDER BY id", *CONTACT);
+        let is_own = Key::Conversation.condition(db.dialect(), &["?2"]);
+        let contacts = format!("SELECT {} FROM contact WHERE tenant = ?1 AND {is_own} ORDER BY id", *CONTACT);
         db.each(&contacts, &sets, &mut |place, row| found[place].1.push(Contact::read(row)))?;
         Ok(found)
     })

@@ -1,4 +1,4 @@
-//! Keeps the search index up to date in the background, and reads stored e-mails for it.
+//! Keeps the search index and the reports' sums up to date in the background, and reads stored e-mails for the index.
 
 use parking_lot::Mutex;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use tidegate_channels::internal::ChatNote;
 use tidegate_channels::provider::media::whole;
 use tidegate_email::{Message, Person};
 use tidegate_feature::internal::{Job, blocking};
-use tidegate_history::internal::{chat_sender, index_backlog, is_under_pressure, tenants_to_index};
+use tidegate_history::internal::{chat_sender, index_backlog, is_under_pressure, sum_contacts, tenants_to_index};
 use tidegate_history::{Database, History};
 use tidegate_model::file::FileHash;
 use tidegate_model::port::{BlobError, Blobs, TranscriptItem};
@@ -25,6 +25,9 @@ const SHORT_ROUND: Duration = Duration::from_millis(10);
 /// Indexing under pressure, and counting the backlog, pause this many times as long as they took, up to [`PAUSE_MAX`].
 const PAUSE_FACTOR: u32 = 50;
 const PAUSE_MAX: Duration = Duration::from_secs(30);
+/// Summing pauses this many times as long as it took, and at least [`SUM_PAUSE_MIN`], because recent contacts change often.
+const SUM_PAUSE_FACTOR: u32 = 10;
+const SUM_PAUSE_MIN: Duration = Duration::from_secs(5);
 
 /// Works off the tenants' queues, and counts what is left.
 struct Indexer {
@@ -34,6 +37,7 @@ struct Indexer {
     last: TenantId,
     paused_until: Instant,
     next_count: Instant,
+    next_sum: Instant,
 }
 
 fn after_pause(began: Instant) -> Instant {
@@ -41,8 +45,18 @@ fn after_pause(began: Instant) -> Instant {
 }
 
 impl Indexer {
+    fn sum(&mut self, tenants: &[TenantId]) {
+        let began = Instant::now();
+        if began >= self.next_sum && !tenants.is_empty() {
+            // Reports read the rows of the contacts that are not summed.
+            let _tried_again_later = sum_contacts(&self.history, tenants);
+            self.next_sum = Instant::now() + (SUM_PAUSE_FACTOR * began.elapsed()).clamp(SUM_PAUSE_MIN, PAUSE_MAX);
+        }
+    }
+
     /// Says whether overdue contacts are left. A failure is the database's, which the projector reports; the contacts stay queued.
     fn round(&mut self, tenants: Vec<TenantId>) -> bool {
+        self.sum(&tenants);
         let due = if tenants.is_empty() { Ok(tenants) } else { tenants_to_index(&self.history, tenants) };
         let Ok(mut due) = due else { return false };
         due.sort_unstable_by_key(|tenant| (*tenant <= self.last, *tenant));
@@ -82,7 +96,8 @@ pub(super) fn job(history: History, cells: Cells) -> Job {
     let help = "Contacts whose words are overdue for the search index";
     cells.first().gauges().export("tidegate_history_index_backlog_contacts", help, move || counted.load(Ordering::Relaxed));
     Job::new("search-index", (history, backlog, cells), |(history, backlog, cells)| {
-        run(Indexer { history, backlog, last: TenantId(0), paused_until: Instant::now(), next_count: Instant::now() }, cells)
+        let now = Instant::now();
+        run(Indexer { history, backlog, last: TenantId(0), paused_until: now, next_count: now, next_sum: now }, cells)
     })
 }
 

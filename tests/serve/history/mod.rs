@@ -34,6 +34,7 @@ mod retention;
 mod search;
 mod server;
 mod stays;
+mod sums;
 mod survival;
 
 use super::configured::Site;

@@ -245,6 +245,11 @@ impl Pool {
             None => {
                 let mut db = self.connect()?;
                 schema::migrate(&mut *db, self.schema.as_deref())?;
+                if db.dialect() == Dialect::Sqlite {
+                    // A statement with triggers has a journal of its own. Once one has gone to a file, all in its transaction do.
+                    // Migrations and reports keep their temporary files, which may be large.
+                    db.script("PRAGMA temp_store = MEMORY")?;
+                }
                 self.is_migrated.store(true, Ordering::Release);
                 db
             }

@@ -108,8 +108,11 @@ struct Context {
 
 impl Context {
     async fn read(api: &Api, tenant: TenantId) -> Result<Self, Problem> {
-        let (is_current, mut labels) =
-            api.read_history(tenant, move |history| Ok((history.catch_up(), history.labels(tenant)?))).await?;
+        let (is_current, mut labels) = api
+            .read_history(tenant, move |history| {
+                Ok((tidegate_history::internal::catch_up_if_near(history), history.labels(tenant)?))
+            })
+            .await?;
         let (mut names, desk) = (Names::read(api, tenant).await?, api.node(tenant).desk(tenant).await.unwrap_or_default());
         names.extend(std::mem::take(&mut labels.symbols));
         names.extend(Labels::of_desk(&desk).symbols);

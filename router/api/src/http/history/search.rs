@@ -13,7 +13,7 @@ use axum::extract::Path;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use tidegate_history::internal::ALL_OUTCOMES;
-use tidegate_history::internal::{Counted, narrow_search};
+use tidegate_history::internal::{Counted, index_for_search, narrow_search};
 use tidegate_history::{Found, Search, Segment};
 use tidegate_http::Problem;
 use tidegate_model::port::TranscriptItem;
@@ -62,6 +62,9 @@ pub(in crate::http) struct HistoryPage {
     /// `reference` may miss them; every other search finds them.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     indexing: bool,
+    /// With `indexing`: how many contacts wait for the search index.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unindexed: Option<u64>,
 }
 
 /// A contact in the history. Times are log time, in milliseconds since the Unix epoch.
@@ -381,7 +384,8 @@ async fn page(
         (wanted.with_items, wanted.max) = (true, wanted.max.min(summaries::ROWS_MAX));
     }
     let read = api.read_history(tenant, move |history| {
-        let is_indexed = (wanted.text.is_none() && wanted.reference.is_none()) || history.index_all(tenant);
+        let needs_index = wanted.text.is_some() || wanted.reference.is_some();
+        let unindexed = if needs_index { index_for_search(history, tenant)? } else { None };
         let (mut found, next) = history.search(tenant, &wanted)?;
         found.retain(|Found { contact, .. }| {
             sources.includes(contact.conversation, contact.began_at.0, contact.ended_at.map(|at| at.0))
@@ -401,7 +405,8 @@ async fn page(
             PastContact { sender, customer_name, preview, items, ..row(found, &context, with_attributes) }
         };
         let (contacts, next) = (found.into_iter().map(row).collect(), next.map(|next| next.0.to_string()));
-        Ok((HistoryPage { contacts, next, current: context.is_current && is_indexed, indexing: !is_indexed }, whose))
+        let indexing = unindexed.is_some();
+        Ok((HistoryPage { contacts, next, current: context.is_current && !indexing, indexing, unindexed }, whose))
     });
     let (mut page, whose) = read.await?;
     if with_summaries {
