@@ -47,6 +47,9 @@ pub trait Archive: Send + Sync + 'static {
     /// A scrubber of all of it.
     fn scrub(&self) -> Box<dyn Scrub>;
 
+    /// Whether the writer's next segment is ready. It does not wait for the disk.
+    fn is_prepared(&self) -> bool;
+
     /// Makes room ready for the writer's next segment.
     ///
     /// # Errors
@@ -112,6 +115,10 @@ impl<D: Disk> Archive for Pages<D> {
 
     fn scrub(&self) -> Box<dyn Scrub> {
         self.0.scrub()
+    }
+
+    fn is_prepared(&self) -> bool {
+        self.0.spares() > 0
     }
 
     fn prepare(&self) -> io::Result<()> {

@@ -46,8 +46,10 @@ pub async fn keep<R: Runtime>(desktop: std::sync::Weak<Desktop>) {
             return;
         }
         let archive = Arc::clone(&desktop.store.archive);
-        let ready = desktop.hands.run::<R, _>(move || archive.prepare()).await;
-        if let Ok(Err(error)) | Err(error) = &ready {
+        // Work for the disk starts a thread.
+        if !archive.is_prepared()
+            && let Ok(Err(error)) | Err(error) = desktop.hands.run::<R, _>(move || archive.prepare()).await
+        {
             tracing::warn!(%error, "no disk space for the next log segment: free some before the current segment fills");
         }
         if let Some(upto) = desktop.store.releasable()
