@@ -163,6 +163,8 @@ pub(crate) struct Shared<D: Disk> {
     pub segments: RwLock<BTreeMap<u32, Arc<Segment<D::File>>>>,
     spares: Mutex<Spares<D::File>>,
     durable: AtomicU64,
+    /// Where scans end. It passes `durable` only by [`crate::writer::write_ahead`].
+    readable: AtomicU64,
     pub watermark: Mutex<Option<WatermarkFile<D::File>>>,
     poison: OnceLock<String>,
     /// Where the writer starts, until it is taken.
@@ -217,6 +219,7 @@ impl<D: Disk> Journal<D> {
             segments: RwLock::new(looked.segments.iter().map(|segment| (segment.number, Arc::clone(segment))).collect()),
             spares: Mutex::new(Spares { ready: spares, next_name }),
             durable: AtomicU64::new(end.to_bits()),
+            readable: AtomicU64::new(end.to_bits()),
             watermark: Mutex::new(looked.watermark_file.take()),
             poison: OnceLock::new(),
             start: Mutex::new(None),
@@ -421,7 +424,16 @@ impl<D: Disk> Shared<D> {
     }
 
     pub fn set_durable(&self, position: Position) {
+        self.set_readable(position);
         self.durable.store(position.to_bits(), Ordering::Release);
+    }
+
+    pub fn readable(&self) -> Position {
+        Position::from_bits(self.readable.load(Ordering::Acquire))
+    }
+
+    pub fn set_readable(&self, position: Position) {
+        self.readable.store(position.to_bits(), Ordering::Release);
     }
 
     pub fn poison(&self, fault: &DiskFault) -> String {

@@ -67,7 +67,7 @@ pub use writer::{AppendError, Durable, Record, SyncError, Writer};
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::writer::redact;
+    pub use crate::writer::{redact, write_ahead};
 }
 
 /// An error and its causes in one line.

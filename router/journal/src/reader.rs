@@ -218,7 +218,7 @@ pub struct Scan<D: Disk> {
 
 impl<D: Disk> Scan<D> {
     pub(crate) fn new(shared: Arc<Shared<D>>, from: Position) -> Self {
-        let limit = shared.durable();
+        let limit = shared.readable();
         Self { shared, at: from, limit, current: None, walk: Walk::new(0, 0), over: false, bytes_read: 0 }
     }
 

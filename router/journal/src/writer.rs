@@ -272,7 +272,7 @@ impl<D: Disk> Writer<D> {
         put_record(&mut self.buffer, self.segment.seal, position.offset, record.group, record.index, record.payload);
         self.pending_records += 1;
         if self.buffer.len() >= WRITE_BUFFER_BYTES {
-            self.write_buffer().map_err(|fault| {
+            self.write_buffer(false).map_err(|fault| {
                 self.shared.poison(&fault);
                 AppendError::Disk(fault)
             })?;
@@ -302,7 +302,7 @@ impl<D: Disk> Writer<D> {
 
     /// Writes the mark and the batch, syncs, publishes, notes the watermark.
     fn commit(&mut self) -> Result<(), DiskFault> {
-        self.write_buffer()?;
+        self.write_buffer(true)?;
         self.segment.file.sync_data().named(DiskOp::Sync, &self.segment.name)?;
         self.in_batch = false;
         let durable = self.position();
@@ -313,10 +313,10 @@ impl<D: Disk> Writer<D> {
         }
     }
 
-    fn write_buffer(&mut self) -> Result<(), DiskFault> {
+    fn write_buffer(&mut self, ends_batch: bool) -> Result<(), DiskFault> {
         if let Some(at) = self.mark_at.take() {
             // Written ahead of its sync, a batch cannot know its length yet.
-            let whole = self.buffer.len() < WRITE_BUFFER_BYTES;
+            let whole = ends_batch && self.buffer.len() < WRITE_BUFFER_BYTES;
             let behind = (self.buffer.len() - at - HEAD_BYTES) as u32;
             let durable = self.shared.durable();
             set_mark(
@@ -355,6 +355,20 @@ impl<D: Disk> Writer<D> {
         self.shared.poison(&fault);
         if fault.is_full() { SyncError::DiskFull(fault) } else { SyncError::Disk(fault) }
     }
+}
+
+/// Writes what was appended without a sync, and lets scans see it. The batch stays open, so no mark vouches for these records, and a
+/// power cut may take them. Use it only for records that can be made again.
+///
+/// # Errors
+/// See [`SyncError`].
+pub fn write_ahead<D: Disk>(writer: &mut Writer<D>) -> Result<(), SyncError> {
+    if let Some(reason) = writer.shared.poisoned() {
+        return Err(SyncError::Poisoned { reason });
+    }
+    writer.write_buffer(false).map_err(|fault| writer.sync_failed(fault))?;
+    writer.shared.set_readable(writer.position());
+    Ok(())
 }
 
 /// Overwrites records of one segment. `blank` gets each record's group and payload, and says whether it has changed the payload;

@@ -97,6 +97,50 @@ fn after_any_power_cut_the_journal_holds_what_the_log_says() {
 }
 
 #[test]
+fn what_a_reader_saw_before_a_power_cut_is_there_again_when_the_cell_has_started() {
+    let mut lost = 0;
+    for seed in 0..count(8, 100) {
+        let (log, disk, hand) = (FaultyDisk::new(seed), FaultyDisk::new(seed + 1_000), Arc::new(Hand::default()));
+        let (cell, events, ears, _) = start(&log, &disk, &hand, small());
+        load(&cell, &ears, &hand, 1, 400);
+        let applied = EventNo::after_entry(cell.applied());
+        while events.newest() < applied {
+            std::thread::yield_now();
+        }
+        let (seen, _) = kept(&events, TENANT, EventNo::START);
+        let newest = events.newest();
+        log.halt_after(1);
+        disk.halt_after(1);
+        stop(cell, events);
+        log.power_cut(seed);
+        disk.power_cut(seed);
+        // With the longest wait, only the start itself can bring the derived events to readers in time.
+        let settings = EventsConfig { company: Duration::from_secs(1), batches: 1_024, ..small() };
+        let events = Events::open_on(settings, disk, &Gauges::new()).expect("events open");
+        lost += seen.len().saturating_sub(kept(&events, TENANT, EventNo::START).0.len());
+        let (cell, _) = Cell::start(cell_config(&hand, &events), log, Box::new(NoSink)).expect("the cell starts");
+        assert!(events.newest() >= newest, "seed {seed}: a reader could not resume");
+        let (found, gaps) = kept(&events, TENANT, EventNo::START);
+        assert!(found.starts_with(&seen), "seed {seed}: {} events were seen, and {} are there", seen.len(), found.len());
+        assert_eq!((gaps, events.status().gaps), (Vec::new(), 0), "seed {seed}: {:?}", events.status());
+        stop(cell, events);
+    }
+    assert!(lost > 0, "every event was synced before it was read");
+}
+
+#[test]
+fn events_become_durable_although_nobody_asks() {
+    let (log, disk, hand) = (FaultyDisk::new(1), FaultyDisk::new(2), Arc::new(Hand::default()));
+    let (cell, events, ears, _) = start(&log, &disk, &hand, small());
+    load(&cell, &ears, &hand, 1, 50);
+    let applied = cell.applied();
+    while events.status().durable < applied {
+        std::thread::sleep(Duration::from_millis(10));
+    }
+    stop(cell, events);
+}
+
+#[test]
 fn a_failed_disk_of_events_stops_snapshots_and_a_restart_makes_the_events_again() {
     let (log, disk, hand) = (FaultyDisk::new(3), FaultyDisk::new(4), Arc::new(Hand::default()));
     let (cell, events, ears, _) = start(&log, &disk, &hand, small());

@@ -82,7 +82,7 @@ pub(super) fn page<D: Disk>(
     cursor: &mut Cursor,
     wanted: &mut dyn FnMut(TenantId) -> bool,
     (events_max, bytes_max): (usize, usize),
-    durable: Seq,
+    readable: Seq,
 ) -> Result<Page, ReadEventsError> {
     let mut page = Page::default();
     // A purge may overtake the place that a cursor remembers, once: then the index says where to begin.
@@ -96,7 +96,7 @@ pub(super) fn page<D: Disk>(
             return Ok(page);
         }
         let place = cursor.place.unwrap_or_else(|| index.find(cursor.after.seq));
-        match fill(journal, place, cursor, wanted, (events_max, bytes_max), durable, &mut page) {
+        match fill(journal, place, cursor, wanted, (events_max, bytes_max), readable, &mut page) {
             Err(ReadEventsError::Scan(ScanError::Purged { .. })) if page.events.is_empty() => cursor.place = None,
             Err(ReadEventsError::Scan(ScanError::Purged { .. })) => {
                 cursor.place = None;
@@ -115,7 +115,7 @@ fn fill<D: Disk>(
     cursor: &mut Cursor,
     wanted: &mut dyn FnMut(TenantId) -> bool,
     (events_max, bytes_max): (usize, usize),
-    durable: Seq,
+    readable: Seq,
     page: &mut Page,
 ) -> Result<(), ReadEventsError> {
     let mut scan = journal.scan(place);
@@ -124,8 +124,8 @@ fn fill<D: Disk>(
         let entry = match scan.step()? {
             None => {
                 cursor.place = Some(scan.position());
-                // All that was durable when this read began has been seen.
-                cursor.after = cursor.after.max(EventNo::after_entry(durable));
+                // All that was readable when this read began has been seen.
+                cursor.after = cursor.after.max(EventNo::after_entry(readable));
                 return Ok(());
             }
             // The next record's `previous` tells what it took.

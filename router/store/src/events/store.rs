@@ -37,7 +37,7 @@ pub struct EventsConfig {
     pub segment_bytes: u32,
     /// Batches between egress and writer. 1 to 65,536.
     pub batches: usize,
-    /// How long the writer waits for company before it syncs. 0 to 1 s.
+    /// How long the writer waits for company before it writes. 0 to 1 s.
     pub company: Duration,
     /// Whether every assignment decision is an event, too: about one more for each offer.
     pub decisions: bool,
@@ -178,6 +178,8 @@ pub(crate) struct Span {
 /// What the writer and everybody else share.
 pub(crate) struct Shared {
     pub config: EventsConfig,
+    /// The entry up to which readers see events. They may not be durable yet.
+    pub readable: AtomicU64,
     pub durable: AtomicU64,
     pub taken: AtomicU64,
     pub floor: AtomicU64,
@@ -274,6 +276,7 @@ impl Events {
         let shelved = Shelved::new(journal)?;
         let last = shelved.last();
         let shared = Arc::new(Shared {
+            readable: AtomicU64::new(last.0),
             durable: AtomicU64::new(last.0),
             taken: AtomicU64::new(last.0),
             floor: AtomicU64::new(shelved.floor().0),
@@ -320,8 +323,11 @@ impl Events {
             std::mem::replace(&mut intake.batch, next)
         });
         self.inner.shared.taken.fetch_max(batch.upto.0, Ordering::Relaxed);
-        // The writer ends only after this side has closed the ring; if it broke down, `make_durable` says so.
-        let _broken = intake.ring.push_wait(batch);
+        if let Err(full) = intake.ring.push(batch) {
+            self.wake_writer();
+            // The writer ends only after this side has closed the ring; if it broke down, `make_durable` says so.
+            let _broken = intake.ring.push_wait(full.into_inner());
+        }
     }
 
     fn wake_writer(&self) {
@@ -358,6 +364,7 @@ impl Events {
     pub fn close(&self) {
         self.flush();
         self.inner.intake.lock().ring.close();
+        self.wake_writer();
         self.end_streams();
         let thread = self.inner.thread.lock().take();
         if let Some(thread) = thread {
@@ -378,16 +385,16 @@ impl Events {
         self.inner.shared.closed.load(Ordering::Acquire)
     }
 
-    /// Changes whenever more is durable, and when the node goes down.
+    /// Changes whenever more can be read, and when the node goes down.
     #[must_use]
     pub fn watch(&self) -> tokio::sync::watch::Receiver<Seq> {
         self.inner.shared.news.subscribe()
     }
 
-    /// Behind the newest durable event.
+    /// Behind the newest event that can be read. If a power cut takes it, the next start derives it again under the same number.
     #[must_use]
     pub fn newest(&self) -> EventNo {
-        EventNo::after_entry(Seq(self.inner.shared.durable.load(Ordering::Acquire)))
+        EventNo::after_entry(Seq(self.inner.shared.readable.load(Ordering::Acquire)))
     }
 
     /// Nothing behind this number is missing: the oldest that a reader may resume from.
@@ -411,8 +418,8 @@ impl Events {
         events_max: usize,
         bytes_max: usize,
     ) -> Result<Page, ReadEventsError> {
-        let durable = Seq(self.inner.shared.durable.load(Ordering::Acquire));
-        self.inner.shelf.read(cursor, &mut |of| of == tenant, events_max, bytes_max, durable)
+        let readable = Seq(self.inner.shared.readable.load(Ordering::Acquire));
+        self.inner.shelf.read(cursor, &mut |of| of == tenant, events_max, bytes_max, readable)
     }
 
     /// Lets events expire by no later time than this, because the clock may have jumped.
@@ -489,7 +496,7 @@ impl EntryTap for Events {
         }
     }
 
-    /// The replay is over, at entry `last` of the log.
+    /// The replay is over, at entry `last` of the log. Returns when its events can be read.
     ///
     /// # Errors
     /// [`EventsError::Ahead`]: the journal holds events of entries that this log does not have; its numbers would be used
@@ -500,6 +507,8 @@ impl EntryTap for Events {
             return Err(TapError(EventsError::Ahead { known, last }.to_string()));
         }
         self.flush();
+        // A reader may have seen these events before a power cut, and must find its place when the node serves.
+        let _told_in_status = Self::make_durable(self, Seq(self.inner.shared.taken.load(Ordering::Relaxed)));
         Ok(())
     }
 

@@ -1,8 +1,9 @@
 //! The thread that writes events, the index by which they are found again, and retention.
 //!
-//! Natural batching: whatever came while the last sync ran (and for a moment of company) is the next batch. The index has a
-//! mark every 64 KiB of what this run wrote and one for each older segment, so that a look-up scans at most a segment. When
-//! a segment is full, the oldest ones go as far as bytes or age (in log time) allow. It refuses to know what events say.
+//! Whatever comes within a short wait is one write, and readers see it at once. The sync follows within a second, or when somebody
+//! waits for it: a replay derives again what a power cut takes. The index has a mark every 64 KiB of what this run wrote and one for
+//! each older segment, so that a look-up scans at most a segment. When a segment is full, the oldest ones go as far as bytes or age (in
+//! log time) allow. It refuses to know what events say.
 
 use super::read::{Cursor, Page, ReadEventsError, page};
 use super::record::{self, Record};
@@ -20,11 +21,11 @@ use tidegate_model::{Seq, TenantId, Timestamp};
 
 /// Bytes of records between two marks of the index.
 const MARK_EVERY: u64 = 64 << 10;
-/// Bytes of records under one sync at most.
-const SYNC_BYTES: usize = 1 << 20;
-/// How long the writer looks away at most while it waits for company: nothing wakes it when the ring is full, or closed.
-const NAP_MAX: Duration = Duration::from_millis(10);
-/// When this many records have come during the wait, the node is busy and the wait is made longer: a sync costs the same for many.
+/// Bytes of records in one write at most.
+const WRITE_BYTES: usize = 1 << 20;
+/// How long a record may stay without a sync.
+const SYNC_AFTER: Duration = Duration::from_secs(1);
+/// When this many records have come during the wait, the node is busy and the wait is made longer: a write costs the same for many.
 const BUSY_RECORDS: usize = 8;
 /// The wait is then five times as long, up to this.
 const BUSY_WAIT_MAX: Duration = Duration::from_millis(50);
@@ -37,7 +38,7 @@ pub(super) trait Shelf: Send + Sync {
         wanted: &mut dyn FnMut(TenantId) -> bool,
         events_max: usize,
         bytes_max: usize,
-        durable: Seq,
+        readable: Seq,
     ) -> Result<Page, ReadEventsError>;
 
     /// An empty journal begins behind this entry.
@@ -210,9 +211,9 @@ impl<D: Disk> Shelf for Shelved<D> {
         wanted: &mut dyn FnMut(TenantId) -> bool,
         events_max: usize,
         bytes_max: usize,
-        durable: Seq,
+        readable: Seq,
     ) -> Result<Page, ReadEventsError> {
-        page(&self.journal, &self.index, cursor, wanted, (events_max, bytes_max), durable)
+        page(&self.journal, &self.index, cursor, wanted, (events_max, bytes_max), readable)
     }
 
     fn begins_behind(&self, seq: Seq) {
@@ -252,7 +253,8 @@ impl Drop for Ending<'_> {
 pub(super) fn run<D: Disk>(mut writer: Writer<D>, shelf: &Shelved<D>, mut ring: spsc::Consumer<Batch>, shared: &Shared) {
     let _ending = Ending(shared);
     let parker = Parker::here();
-    let mut pen = Pen { last: shelf.last, upto: shelf.last, newest: Timestamp(0), since_mark: MARK_EVERY, segment: 0 };
+    let mut pen =
+        Pen { last: shelf.last, upto: shelf.last, newest: Timestamp(0), since_mark: MARK_EVERY, segment: 0, sync_at: None };
     loop {
         let redactions = std::mem::take(&mut shared.progress.lock().redactions);
         redactions.into_iter().for_each(|redaction| redact(&mut writer, redaction));
@@ -261,18 +263,19 @@ pub(super) fn run<D: Disk>(mut writer: Writer<D>, shelf: &Shelved<D>, mut ring: 
         match ring.poll_pop(&mut parker.context()) {
             Poll::Ready(Some(batch)) => batches.push(batch),
             Poll::Ready(None) => is_over = true,
-            Poll::Pending if pen.owes(shared) => {}
+            Poll::Pending if pen.is_sync_due(shared) => {}
             Poll::Pending => {
-                parker.park(None);
+                parker.park(pen.sync_at.map(|at| at.saturating_duration_since(Instant::now())));
                 continue;
             }
         }
-        company(&mut ring, &parker, &pen, shared, &mut batches);
+        company(&mut ring, &parker, shared, &mut batches);
         let failed = shared.progress.lock().failure.is_some();
         let result = if failed { Err(None) } else { pen.write(&mut writer, &mut batches, shelf, shared, is_over).map_err(Some) };
         match result {
             Ok(()) => {}
             Err(why) => {
+                pen.sync_at = None;
                 let dropped: u64 = batches.iter().flat_map(|batch| &batch.spans).map(|span| u64::from(span.events)).sum();
                 shared.dropped.fetch_add(dropped, Ordering::Relaxed);
                 if let Some(why) = why {
@@ -305,11 +308,11 @@ fn redact<D: Disk>(writer: &mut Writer<D>, Redaction { segment, tenants, done }:
     let _or_gave_up = done.send(result.map_err(|fault| chain(&fault)));
 }
 
-/// Waits a moment for more, unless somebody waits for us. Unarmed: what comes does not wake us, the whole wait is for company.
-fn company(ring: &mut spsc::Consumer<Batch>, parker: &Parker, pen: &Pen, shared: &Shared, batches: &mut Vec<Batch>) {
+/// Waits a moment for more, unless somebody waits for us. What comes wakes us only if the ring is full or closed.
+fn company(ring: &mut spsc::Consumer<Batch>, parker: &Parker, shared: &Shared, batches: &mut Vec<Batch>) {
     let (began, wait) = (Instant::now(), shared.config.company);
     let mut bytes: usize = batches.iter().map(|batch| batch.bytes.len()).sum();
-    while bytes < SYNC_BYTES && !batches.is_empty() {
+    while bytes < WRITE_BYTES && !batches.is_empty() {
         match ring.try_pop() {
             Pop::Value(batch) => {
                 bytes += batch.bytes.len();
@@ -320,10 +323,10 @@ fn company(ring: &mut spsc::Consumer<Batch>, parker: &Parker, pen: &Pen, shared:
                 let is_busy = batches.iter().flat_map(|batch| &batch.spans).nth(BUSY_RECORDS - 1).is_some();
                 let wait = if is_busy { (5 * wait).min(BUSY_WAIT_MAX).max(wait) } else { wait };
                 let left = wait.saturating_sub(began.elapsed());
-                if left.is_zero() || shared.wanted.load(Ordering::SeqCst) > pen.last.0 {
+                if left.is_zero() || shared.wanted.load(Ordering::SeqCst) > shared.covered.load(Ordering::Acquire) {
                     return;
                 }
-                parker.park(Some(left.min(NAP_MAX)));
+                parker.park(Some(left));
             }
         }
     }
@@ -338,13 +341,20 @@ struct Pen {
     newest: Timestamp,
     since_mark: u64,
     segment: u32,
+    /// When the records that have no sync yet must get one.
+    sync_at: Option<Instant>,
 }
 
 impl Pen {
-    /// Whether somebody wants the journal to say that it covers entries that had no events.
-    fn owes(&self, shared: &Shared) -> bool {
-        let wanted = shared.wanted.load(Ordering::SeqCst);
-        wanted > self.last.0 && self.upto.0 >= wanted && shared.progress.lock().failure.is_none()
+    /// The entry that somebody waits for, if a sync would now make it durable.
+    fn awaited(&self, shared: &Shared) -> Option<Seq> {
+        let wanted = Seq(shared.wanted.load(Ordering::SeqCst));
+        let is_open = wanted.0 > shared.covered.load(Ordering::Acquire) && self.upto >= wanted;
+        (is_open && shared.progress.lock().failure.is_none()).then_some(wanted)
+    }
+
+    fn is_sync_due(&self, shared: &Shared) -> bool {
+        self.awaited(shared).is_some() || self.sync_at.is_some_and(|at| at <= Instant::now())
     }
 
     fn write<D: Disk>(
@@ -372,24 +382,34 @@ impl Pen {
             }
             self.upto = self.upto.max(batch.upto);
         }
-        if self.owes(shared) || (is_over && self.upto > self.last) {
+        // The journal must say that it covers entries that had no events.
+        if self.awaited(shared).is_some_and(|wanted| wanted > self.last) || (is_over && self.upto > self.last) {
             let note = record::note(false, self.last);
             self.append(writer, TenantId::NONE, self.upto, Timestamp(0), &note, &mut marks)?;
         }
-        writer.sync().map_err(|error| chain(&error))?;
+        let segment = writer.position().segment;
+        // Retention may leave only the new segment, which must then say where the journal stands.
+        if is_over || segment != self.segment || self.is_sync_due(shared) {
+            writer.sync().map_err(|error| chain(&error))?;
+            shared.syncs.fetch_add(1, Ordering::Relaxed);
+            self.sync_at = None;
+        } else if bytes > 0 {
+            tidegate_journal::internal::write_ahead(writer).map_err(|error| chain(&error))?;
+        }
         for mark in marks {
             shelf.index.add(mark);
         }
         shared.written.fetch_add(events, Ordering::Relaxed);
         shared.written_bytes.fetch_add(bytes, Ordering::Relaxed);
-        shared.syncs.fetch_add(1, Ordering::Relaxed);
-        shared.durable.store(self.upto.0, Ordering::Release);
-        shared.covered.store(self.last.0, Ordering::Release);
-        // Between the look and the wait of somebody who waits, this lock stands.
-        drop(shared.progress.lock());
-        shared.moved.notify_all();
+        shared.readable.store(self.upto.0, Ordering::Release);
+        if self.sync_at.is_none() {
+            shared.durable.store(self.upto.0, Ordering::Release);
+            shared.covered.store(self.last.0, Ordering::Release);
+            // Between the look and the wait of somebody who waits, this lock stands.
+            drop(shared.progress.lock());
+            shared.moved.notify_all();
+        }
         shared.news.send_replace(self.upto);
-        let segment = writer.position().segment;
         if segment != self.segment {
             // Nobody has judged the clock yet at the first write after a start.
             let trusted = if self.segment == 0 { 0 } else { shared.trusted_ms.load(Ordering::Relaxed) };
@@ -420,6 +440,7 @@ impl Pen {
         }
         self.since_mark += payload.len() as u64;
         self.last = seq;
+        self.sync_at.get_or_insert_with(|| Instant::now() + SYNC_AFTER);
         Ok(())
     }
 }
