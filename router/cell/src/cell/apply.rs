@@ -1,6 +1,7 @@
 //! The deciding thread: committed batches in, decided batches out, queries between two of them.
 //!
-//! It alone touches the machines. It prefetches over the batch (sixteen entries ahead the indices, eight ahead the records),
+//! It owns the machines, and lends them only while it sleeps ([`IdleApply`]).
+//! It prefetches over the batch (sixteen entries ahead the indices, eight ahead the records),
 //! handles entry by entry, and gives the outputs to the egress: on its own thread while the node is idle (a hand-over costs
 //! more than the work), through a ring to the egress thread once batches follow each other. Of a snapshot it says only up to
 //! which entry it is wanted; the keeper makes it from the log. It serialises the machines itself once, at the end of a drain.
@@ -10,6 +11,7 @@ use super::admission::Door;
 use super::batch::{Carried, Committed};
 use super::config::{CellBuilder, TenantSeed};
 use super::egress::{Decided, Egress, Run, Wanted};
+use super::idle_apply::IdleApply;
 use super::ingress::Front;
 use super::leader_term::{self, Accession, Change, Step};
 use super::machines::{Machines, ReplayError, Replayed};
@@ -169,7 +171,7 @@ impl Apply {
     }
 
     /// The thread; ends when the proposer has closed the ring and everything in it is decided.
-    pub fn run(mut self) {
+    pub fn run(mut self: Box<Self>, idle: &IdleApply) {
         let parker = Parker::here();
         for (id, tenant) in self.machines.iter() {
             publish(&self.doors[&id], tenant.next_deadline());
@@ -199,7 +201,10 @@ impl Apply {
                     match self.steps.poll_pop(&mut cx) {
                         Poll::Ready(Some(step)) => self.step(step),
                         Poll::Ready(None) => break,
-                        Poll::Pending => parker.park(None),
+                        Poll::Pending => match idle.lend(self, || parker.park(None)) {
+                            Some(apply) => self = apply,
+                            None => return,
+                        },
                     }
                 }
             }
@@ -212,7 +217,12 @@ impl Apply {
         self.egress.ring.close();
     }
 
-    fn step(&mut self, step: Step) {
+    /// Whether a batch is the next step, and small enough that a hand-over would cost more than the work.
+    pub fn takes_directly(&self, batch: &Committed) -> bool {
+        batch.len() <= INLINE && self.steps.is_empty()
+    }
+
+    pub fn step(&mut self, step: Step) {
         match step {
             Step::Batch(_) if self.void => {}
             Step::Batch(batch) if !batch.is_empty() && batch.first().0 != self.last.seq.0 + 1 => {

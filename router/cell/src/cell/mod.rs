@@ -49,6 +49,7 @@ mod fair;
 mod flood;
 mod follow;
 pub(crate) mod handle;
+mod idle_apply;
 mod ingress;
 mod leader_term;
 mod log;

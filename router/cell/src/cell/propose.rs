@@ -18,6 +18,7 @@ use super::batch_delay::Pace;
 use super::config::CellBuilder;
 use super::fair::Fair;
 use super::flood::Flood;
+use super::idle_apply::IdleApply;
 use super::ingress::{Reply, Submission};
 use super::leader_term::{Accession, Step};
 use super::log::{CellLog, Turn};
@@ -57,6 +58,7 @@ pub(crate) struct Proposer {
     vault: Arc<dyn Vault>,
     rings: [mpsc::Consumer<Submission>; 3],
     onward: spsc::Producer<Step>,
+    idle_apply: Arc<IdleApply>,
     post: Post,
     /// The term in which it led last.
     led: Option<Term>,
@@ -121,7 +123,7 @@ impl Proposer {
         shared: Arc<Shared>,
         (log, vault): (Box<dyn CellLog>, Arc<dyn Vault>),
         rings: [mpsc::Consumer<Submission>; 3],
-        onward: spsc::Producer<Step>,
+        (onward, idle_apply): (spsc::Producer<Step>, Arc<IdleApply>),
         config: &CellBuilder,
         next: Seq,
         first: Option<Vec<Vec<u8>>>,
@@ -142,6 +144,7 @@ impl Proposer {
             vault,
             rings,
             onward,
+            idle_apply,
             post: if first.is_some() { Post::Leads } else { Post::Follows },
             led: None,
             fair: Fair::new(),
@@ -237,6 +240,8 @@ impl Proposer {
 
     /// Takes everything that the log has to say.
     fn listen(&mut self) -> Result<(), LogError> {
+        // A backlog goes to the deciding thread, so that reading and deciding overlap.
+        let mut is_first = true;
         loop {
             if let Some(turn) = self.log.turn() {
                 match turn {
@@ -246,7 +251,7 @@ impl Proposer {
                     Turn::Fails(error) => return Err(error),
                 }
             } else if let Some(batch) = self.log.committed() {
-                self.committed(batch);
+                self.committed(batch, std::mem::take(&mut is_first));
             } else {
                 break;
             }
@@ -541,7 +546,7 @@ impl Proposer {
     }
 
     /// A batch is durable: publish, measure, pass on.
-    fn committed(&mut self, mut batch: Committed) {
+    fn committed(&mut self, mut batch: Committed, is_first: bool) {
         let last = batch.last();
         self.committed = last;
         // Others' entries; a leader is always ahead of what is committed.
@@ -565,7 +570,10 @@ impl Proposer {
             self.unapplied.push_back((last.0, batch.durable));
             self.admission();
         }
-        self.pass(Step::Batch(batch));
+        let undecided = if is_first && self.post == Post::Follows { self.idle_apply.offer(batch) } else { Some(batch) };
+        if let Some(batch) = undecided {
+            self.pass(Step::Batch(batch));
+        }
         if planted(Plant::AnswerBeforeWatermark) {
             thread::yield_now();
             self.shared.watermark.advance(last.0);

@@ -10,6 +10,7 @@ use super::config::{CellBuilder, ConfigError};
 use super::egress::{self, Decided, Egress};
 use super::explain::Question;
 use super::handle::{CellHandle, Threads};
+use super::idle_apply::IdleApply;
 use super::ingress::Front;
 use super::leader_term;
 use super::log::CellLog;
@@ -244,8 +245,10 @@ fn run(
         until: until.unwrap_or(last.seq),
         vault: vault.clone(),
     };
-    let apply = Apply::new(shared.clone(), ends, begin, &config);
-    let proposer = Proposer::new(shared.clone(), (log, vault.clone()), rings, steps, &config, Seq(last.seq.0 + 1), first);
+    let apply = Box::new(Apply::new(shared.clone(), ends, begin, &config));
+    let idle = Arc::new(IdleApply::default());
+    let proposer =
+        Proposer::new(shared.clone(), (log, vault.clone()), rings, (steps, idle.clone()), &config, Seq(last.seq.0 + 1), first);
     let for_keeper = shared.clone();
     let scrubber = Scrubber::new(files.scrub().into_iter().chain(vault.scrub()), config.scrub_rest);
     let threads = [
@@ -253,7 +256,7 @@ fn run(
             patiently(|| snapshotter::run(orders_end, questions_end, &*vault, &*files, scrubber, &for_keeper));
         }),
         spawn("cell-egress", &shared, move || egress::run(decided_end, &state, &done)),
-        spawn("cell-apply", &shared, move || apply.run()),
+        spawn("cell-apply", &shared, move || apply.run(&idle)),
         spawn("cell-proposer", &shared, move || proposer.run()),
     ];
     let threads = threads.into_iter().collect::<Result<Vec<_>, _>>();
