@@ -95,8 +95,12 @@ fn the_commit_index_travels_with_the_next_record() {
             }
             messages.push(net.messages() - before);
         }
-        // Four messages are a request to each follower and its answer. Heartbeats add less than one.
-        assert!(messages[0] > 7 * RECORDS && messages[1] < 5 * RECORDS, "{messages:?}");
+        let before = net.messages();
+        Rig::sleep(APART * RECORDS as u32).await;
+        let heartbeats = net.messages() - before;
+        assert!(heartbeats > 70, "{heartbeats} messages in an idle second");
+        // Four messages are a request to each follower and its answer. They stand in for the heartbeats.
+        assert!(messages[0] > 7 * RECORDS && messages[1] < 4 * RECORDS + heartbeats / 4, "{messages:?}");
         // More often than heartbeats come, which carry the commit index too.
         for _ in 0..5 {
             let before = leader.status().committed;

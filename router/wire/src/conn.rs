@@ -111,6 +111,11 @@ impl Conn {
         &self.outboxes
     }
 
+    /// Whether a request or an answer was sent since the last call.
+    pub fn take_used(&self) -> bool {
+        self.outboxes[1..].iter().filter(|outbox| outbox.take_used()).count() > 0
+    }
+
     /// What the two hold of a link.
     pub fn agreed(&self, core: &Core) -> Agreed {
         let theirs = Window { messages: self.hello.link_messages, bytes: self.hello.link_bytes };

@@ -40,6 +40,8 @@ struct Queue {
     bytes: BytesMut,
     links: VecDeque<Arc<LinkCore>>,
     stage: Stage,
+    /// A frame was taken since the last call of [`Outbox::take_used`].
+    is_used: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -71,9 +73,15 @@ impl Outbox {
             return Err(Unsent::Full);
         }
         frame.write(&mut queue.bytes);
+        queue.is_used = true;
         drop(queue);
         self.work.notify_one();
         Ok(())
+    }
+
+    /// Whether it has taken a frame since the last call.
+    pub fn take_used(&self) -> bool {
+        std::mem::take(&mut self.queue().is_used)
     }
 
     /// Takes a frame when there is room; whether the stream was still there.

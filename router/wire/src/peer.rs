@@ -273,7 +273,11 @@ impl Peer {
     pub fn beat(&self, core: &Core) {
         let Unsaid { said, bytes } = std::mem::take(&mut *self.unsaid.lock().unwrap_or_else(PoisonError::into_inner));
         let lost = said.len() as u64;
-        let sent = self.current().is_some_and(|conn| conn.control().push(Frame::Beat(Beat { said }), bytes).is_ok());
+        let sent = self.current().is_some_and(|conn| {
+            // Any frame is a sign of life.
+            let is_needless = conn.take_used() && said.is_empty();
+            is_needless || conn.control().push(Frame::Beat(Beat { said }), bytes).is_ok()
+        });
         if !sent {
             count(&core.tally.unsaid, lost);
         }

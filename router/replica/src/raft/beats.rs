@@ -41,13 +41,25 @@ pub async fn beat<R: Runtime>(replicas: Weak<Replicas<R>>, every: Duration) {
         let started: Vec<_> = lock(&all).values().flatten().cloned().collect();
         drop(all);
         started.iter().for_each(|replica| replica.judge_progress());
-        let leading: Vec<_> = started.into_iter().filter_map(|replica| replica.engine()).collect();
-        let leading = leading.iter().filter(|raft| raft.metrics().borrow_watched().state == ServerState::Leader);
-        let triggers: Vec<_> = leading.map(|raft| raft.trigger()).collect();
+        let due: Vec<_> = started.into_iter().filter(|replica| is_due(replica)).filter_map(|replica| replica.engine()).collect();
+        let triggers: Vec<_> = due.iter().map(|raft| raft.trigger()).collect();
         // An engine that has no ear for it must not keep the others waiting.
         let _all_heard = R::timeout(every, join_all(triggers.iter().map(|trigger| trigger.heartbeat()))).await;
         R::sleep(every).await;
     }
+}
+
+/// Whether a replica leads, and needs a heartbeat. It needs none if every other member has just acknowledged an append.
+fn is_due<R: Runtime>(replica: &Replica<R>) -> bool {
+    let Some(raft) = replica.engine() else { return false };
+    let timing = replica.desktop.timing();
+    // With longer times, a heartbeat also renews the voters' promises.
+    let renews_promises = timing != replica.desktop.config.timing;
+    let metrics = raft.metrics();
+    let metrics = metrics.borrow_watched();
+    let mut others = metrics.heartbeat.iter().flatten().filter(|(member, _)| **member != metrics.id);
+    let needs_one = others.any(|(_, sent)| sent.is_none_or(|sent| openraft::Instant::elapsed(&*sent) >= timing.heartbeat / 2));
+    metrics.state == ServerState::Leader && (needs_one || renews_promises)
 }
 
 /// Asks a peer's replica of a cell, together with whatever other cells ask that peer now.
