@@ -135,7 +135,7 @@ fn events_become_durable_although_nobody_asks() {
     load(&cell, &ears, &hand, 1, 50);
     let applied = cell.applied();
     while events.status().durable < applied {
-        std::thread::sleep(Duration::from_millis(10));
+        std::thread::yield_now();
     }
     stop(cell, events);
 }
