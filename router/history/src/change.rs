@@ -1,6 +1,6 @@
 //! What the history takes from a decided entry, and the bounded queue in which that waits for the database.
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::{BTreeMap, VecDeque};
 use tidegate_cell::cell::Step;
 use tidegate_cell::transcript::body_of;
@@ -41,6 +41,7 @@ pub(crate) enum What {
         conversation: ConversationId,
         n: u32,
         item: Item,
+        #[serde(serialize_with = "write_bytes", deserialize_with = "read_bytes")]
         body: Box<[u8]>,
     },
     Seat(SeatId, SeatNotice),
@@ -71,6 +72,15 @@ pub(crate) enum What {
     Left,
     /// The tenant has moved to this cell.
     Came,
+}
+
+/// Serde would otherwise handle each byte by itself.
+fn write_bytes<S: Serializer>(bytes: &[u8], to: S) -> Result<S::Ok, S::Error> {
+    to.serialize_bytes(bytes)
+}
+
+fn read_bytes<'a, D: Deserializer<'a>>(from: D) -> Result<Box<[u8]>, D::Error> {
+    <&[u8]>::deserialize(from).map(Box::from)
 }
 
 /// The part of a contact's [`Progress`] that the history keeps.

@@ -1,10 +1,11 @@
 //! No statement does more work because more contacts are stored. Work is counted in steps of SQLite's virtual machine.
 
 use crate::blocks::{BLOCK, sum_contacts};
-use crate::change::{Change, What};
+use crate::change::{Change, Queue, What};
 use crate::fold::Changed;
 use crate::internal::{OpeningHours, open_stories, response_report, stay_report};
 use crate::rows::{Contact, HOUR_MS};
+use crate::spill::Spill;
 use crate::{History, Host, PeerCopy, ReportQuery, Retention, Search, Settings, Subject, store};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -169,4 +170,15 @@ fn sums_spare_a_report_most_of_its_work_and_keep_their_encoding() {
     let sql = "SELECT sums FROM contact_sum WHERE block = 1";
     let stored = history.read(|db| db.all(sql, Vec::new(), |row| blake3::hash(row.blob(0)).to_string())).expect("read").concat();
     assert_eq!(&stored[..16], "89c76d28454ea7e2", "a new encoding needs a migration that empties the stored sums");
+}
+
+#[test]
+fn a_contact_comes_back_whole_from_a_spill_file() {
+    let home = tempfile::tempdir().expect("a temporary directory");
+    let mut spill = Spill::new(home.path().into());
+    let mut queue = Queue { last: Seq(1), changes: changes(1).collect(), ..Queue::default() };
+    let before = format!("{queue:?}");
+    spill.push(&mut queue);
+    assert!(queue.changes.is_empty());
+    assert_eq!(format!("{:?}", spill.pop().expect("a file").read()), before);
 }
