@@ -743,6 +743,7 @@ customer = 客户
 contact-numbered = 会话 { $id }
 history-behind = 历史记录正在同步，最新的会话可能尚未显示。
 index-behind = 流量高峰期间的搜索索引正在补建，结果中可能缺少部分近期会话。
+index-backlog = 流量高峰期间的搜索索引正在补建，还有 { $count } 个会话尚未建立索引，结果中可能缺少这些会话。
 email = 邮箱
 tags = 标签
 findings = 质检结果
