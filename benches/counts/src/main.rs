@@ -49,10 +49,11 @@ fn main() -> Result<(), Box<dyn Error>> {
     let [workload, rounds] = &arguments[..] else { return Err("usage: tidegate-counts WORKLOAD ROUNDS".into()) };
     let run = match workload.as_str() {
         "simulate" => simulate,
+        "double11" => simulate_peak,
         "replay" => replay,
         "matcher" => match_contacts,
         "wechat" => read_callbacks,
-        _ => return Err("the workloads are simulate, replay, matcher and wechat".into()),
+        _ => return Err("the workloads are simulate, double11, replay, matcher and wechat".into()),
     };
     println!("{}", run(rounds.parse()?));
     Ok(())
@@ -64,6 +65,18 @@ fn simulate(rounds: u64) -> u64 {
     let setup = Setup::new(scenario, "day.toml", SCENARIO, "policy.toml", POLICY).expect("a valid policy");
     let config = RunConfig { seed: 1, replications: rounds, antithetic: false, precision: None, shard: (1, 1) };
     tidegate_sim::run::simulate(&setup, &config, &Alone).rows().len() as u64 * 600 * 100
+}
+
+/// Simulates ten Double-11 nights in a round, and returns the number of contacts.
+fn simulate_peak(rounds: u64) -> u64 {
+    const FILE: &str = "examples/scenarios/double-11.toml";
+    let text = std::fs::read_to_string(FILE).expect("the repository's example");
+    let scenario = tidegate_sim::scenario::parse(FILE, &text).expect("a valid scenario");
+    let policy = scenario.policy_text.clone().expect("a policy in the scenario");
+    let setup = Setup::new(scenario, FILE, &text, FILE, &policy).expect("a valid policy");
+    let config = RunConfig { seed: 1, replications: rounds * 10, antithetic: false, precision: None, shard: (1, 1) };
+    let totals = tidegate_sim::run::simulate(&setup, &config, &Alone);
+    totals.rows().iter().flat_map(|row| &row.demands).map(|demand| demand.counts.contacts).sum()
 }
 
 /// Replays the log of the generated bank week, and returns the number of inputs.
