@@ -53,6 +53,7 @@ pub mod room;
 /// Shared with other Tidegate crates only; not covered by the compatibility promise.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::market::direct::{allows_direct, assign_or_insert, give_and_assign};
     pub use crate::market::scoring::Scoring;
     pub use crate::pages::{grow, release_zeroes, reserved};
     #[cfg(target_has_atomic = "64")]

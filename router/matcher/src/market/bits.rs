@@ -27,6 +27,12 @@ impl Bits {
         self.count
     }
 
+    /// The only member, if there is just one and it is among the first 64.
+    #[inline]
+    pub(super) fn sole(&self) -> Option<u32> {
+        self.words.first().filter(|word| self.count == 1 && **word != 0).map(|word| word.trailing_zeros())
+    }
+
     #[inline]
     pub(super) fn has(&self, at: u32) -> bool {
         row_has(&self.words, at)

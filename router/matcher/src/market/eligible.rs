@@ -374,6 +374,7 @@ impl Eligible {
 
 impl Market {
     /// Whether a class may serve a lane.
+    #[inline(always)]
     pub(super) fn may_serve(&self, class: u32, lane: u32) -> bool {
         self.eligible.classes(lane as usize).has(class)
     }

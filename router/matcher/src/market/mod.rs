@@ -15,6 +15,7 @@ mod bits;
 mod bounds;
 mod buckets;
 mod codec;
+pub(crate) mod direct;
 mod eligible;
 mod explain;
 #[cfg(test)]

@@ -9,6 +9,7 @@ use super::{Market, Tier};
 
 impl Market {
     /// Whether a search must look at pairs of lane and class.
+    #[inline]
     pub(super) fn is_pairwise(&self) -> bool {
         self.by_skill() || self.preferring > 0 || self.rule.share_weight_ms > 0
     }

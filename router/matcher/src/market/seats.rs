@@ -263,15 +263,21 @@ impl Market {
     /// If fewer units are free.
     pub fn seat_take(&mut self, slot: SeatSlot, units: u16, now: Timestamp) {
         assert!(self.live_seat(slot).free() >= units, "more units are taken than are free");
+        self.seat_leave_line(slot);
+        self.seat_use_units(slot, units, now);
+        self.seat_join_line(slot);
+    }
+
+    /// [`Self::seat_take`] for a seat that is out of its line.
+    #[inline(always)]
+    pub(super) fn seat_use_units(&mut self, slot: SeatSlot, units: u16, now: Timestamp) {
         if self.queue_rules.needs_second_order {
             self.move_second_place(slot, None);
         }
-        self.seat_leave_line(slot);
         let seat = &mut self.seats[slot.0 as usize];
         seat.used += units;
         (seat.kept_place, seat.kept_since) = (seat.link.key, seat.since);
         self.seat_to_tail(slot, now);
-        self.seat_join_line(slot);
     }
 
     /// Units come back.
@@ -279,6 +285,13 @@ impl Market {
     /// # Panics
     /// If fewer units are in use.
     pub fn seat_give(&mut self, slot: SeatSlot, units: u16, place: Place) {
+        self.seat_return_units(slot, units, place);
+        self.seat_join_line(slot);
+    }
+
+    /// As [`Self::seat_give`], but the seat is left out of its line.
+    #[inline(always)]
+    pub(super) fn seat_return_units(&mut self, slot: SeatSlot, units: u16, place: Place) {
         assert!(self.live_seat(slot).used >= units, "more units come back than are in use");
         if self.queue_rules.needs_second_order {
             self.move_second_place(slot, Some(place));
@@ -294,9 +307,9 @@ impl Market {
             Place::Kept if kept != 0 => (seat.link.key, seat.since) = (kept, seat.kept_since),
             Place::Kept => {}
         }
-        self.seat_join_line(slot);
     }
 
+    #[inline(always)]
     pub(super) fn live_seat(&self, slot: SeatSlot) -> &Seat {
         let seat = &self.seats[slot.0 as usize];
         assert!(seat.live, "no seat in the slot");
@@ -358,8 +371,11 @@ impl Market {
             return self.idle.set(at, true);
         }
         let b = class.buckets.place(free);
-        class.buckets[b].line.push(&mut self.seats, slot.0);
-        self.class_refresh(at);
+        let line = &mut class.buckets[b].line;
+        // The head names the first two only.
+        if !line.push(&mut self.seats, slot.0) || line.len() <= 2 {
+            self.class_refresh(at);
+        }
     }
 
     /// Brings head and idle bit up to date with the lines.

@@ -8,7 +8,7 @@
 
 use super::bits::BATCH;
 use super::lanes::LaneHead;
-use super::line::NIL;
+use super::line::{Link, NIL};
 use super::marks::TOGETHER;
 use super::seats::{Class, ClassHead, Reserved, Seat};
 use super::tickets::Stands;
@@ -72,6 +72,12 @@ impl Top {
         Self { best: Bid::NONE, second: Bid::NONE, group: Group::Line(NIL), candidates: 0, excluded: 0, looked: 0 }
     }
 
+    /// After a look at the only candidate.
+    #[inline]
+    const fn sole(best: Bid) -> Self {
+        Self { best, candidates: 1, looked: 1, ..Self::new() }
+    }
+
     /// Whether the bid leads now.
     #[inline]
     pub(super) fn offer(&mut self, bid: Bid) -> bool {
@@ -92,6 +98,7 @@ impl Top {
     }
 
     /// The winner's successor in its own group may be the runner-up; it is no candidate of its own.
+    #[inline]
     fn succeed(&mut self, bid: Bid) {
         if bid.beats(&self.second) {
             self.second = bid;
@@ -104,6 +111,7 @@ impl Top {
         self.looked += noted;
     }
 
+    #[inline]
     pub(super) fn work(&self) -> u32 {
         1 + self.looked + self.excluded
     }
@@ -199,11 +207,28 @@ impl Market {
     /// The seat for a waiting ticket by its lane and the market's rule alone.
     #[inline(always)]
     pub(super) fn select_in_lane(&self, t: TicketSlot, now: Timestamp) -> Selected {
+        self.read_in_lane(t, now, |found| found)
+    }
+
+    /// What `read` keeps of that answer. The compiler can then leave out the terms and the runner-up where it keeps neither.
+    #[inline(always)]
+    pub(super) fn read_in_lane<T>(&self, t: TicketSlot, now: Timestamp, read: impl Fn(Selected) -> T) -> T {
         if self.rule.is_random {
-            return self.select_at_random(t, now);
+            return read(self.select_at_random(t, now));
         }
-        let lane = usize::from(self.tickets[t.0 as usize].lane.0);
-        if self.walks(lane) { self.walk(t, now) } else { self.compare(t, now) }
+        let ticket = &self.tickets[t.0 as usize];
+        let lane = usize::from(ticket.lane.0);
+        if self.walks(lane) {
+            return read(self.walk(t, now));
+        }
+        let head = &self.lane_heads[lane];
+        let class = self.idle.sole().filter(|class| ticket.pool == NIL && !head.spares && self.may_serve(*class, lane as u32));
+        if let Some(first) = class.map(|class| &self.class_heads[class as usize]).filter(|first| first.fits(head.weight)) {
+            // All idle seats stand in one line, so there is nothing to compare.
+            let top = Top { second: Bid { at: first.next, ..Bid::NONE }, ..Top::sole(Bid { at: first.seat, ..Bid::NONE }) };
+            return read(self.chosen_agent(t, &top, Passed::default(), true, now));
+        }
+        read(self.compare(t, now))
     }
 
     /// The seat for a waiting ticket, by one head of every idle class that may serve its lane.
@@ -385,16 +410,29 @@ impl Market {
 
     #[inline(always)]
     pub(super) fn select_from_lanes(&self, s: SeatSlot, now: Timestamp) -> Selected {
+        self.read_from_lanes(s, now, |found| found)
+    }
+
+    /// As [`Self::read_in_lane`], for a seat.
+    #[inline(always)]
+    pub(super) fn read_from_lanes<T>(&self, s: SeatSlot, now: Timestamp, read: impl Fn(Selected) -> T) -> T {
         let seat = self.live_seat(s);
         if !seat.open || seat.free() == 0 || self.standing.count() == 0 && !seat.private {
-            return nothing(1);
+            return read(nothing(1));
+        }
+        let is_open = |l: &u32| self.lane_heads[*l as usize].gate <= u32::from(seat.free()) && self.may_serve(seat.class, *l);
+        if let Some(l) = self.standing.sole().filter(|l| !seat.private && is_open(l)) {
+            // All waiting contacts stand in one line, so there is nothing to compare.
+            let head = &self.lane_heads[l as usize];
+            let top = Top::sole(Bid { score: 0, key: head.key, tie: head.contact, at: head.ticket });
+            return read(self.chosen_contact(s, top, l, head.next, 1, signed_ms(now.0)));
         }
         // Preferences, levels and shares make a score of their own for each lane.
         let ahead = if self.is_pairwise() { None } else { self.marks.ahead(signed_ms(now.0)) };
         if ahead.is_some() && !seat.private && self.knotty == 0 && self.eligible.is_settled() {
-            self.look_for_contact::<true>(s, ahead, now)
+            read(self.look_for_contact::<true>(s, ahead, now))
         } else {
-            self.look_for_contact::<false>(s, ahead, now)
+            read(self.look_for_contact::<false>(s, ahead, now))
         }
     }
 
@@ -470,33 +508,39 @@ impl Market {
         if top.best.at == NIL {
             return nothing(work);
         }
-        let link = |at: u32| self.tickets.get(at as usize).map(|next| (next.link.key, next.link.tie, at));
         let (lane, next) = match top.group {
             Group::Line(l) if PLAIN || !self.lane_heads[l as usize].knotty => {
                 // Whoever commits the choice touches these.
                 prefetch_slice(&self.tickets, top.best.at as usize);
                 prefetch_slice(&self.lanes, l as usize);
-                (l, link(self.lane_heads[l as usize].next))
+                (l, self.lane_heads[l as usize].next)
             }
-            Group::Line(l) => (l, link(self.first_two(s, self.lanes[l as usize].line.walk(&self.tickets), WALK_MAX).1)),
-            Group::Exceptions(l) => (l, link(self.first_two(s, self.lanes[l as usize].exceptions.iter().map(|e| e.2), u32::MAX).1)),
+            Group::Line(l) => (l, self.first_two(s, self.lanes[l as usize].line.walk(&self.tickets), WALK_MAX).1),
+            Group::Exceptions(l) => (l, self.first_two(s, self.lanes[l as usize].exceptions.iter().map(|e| e.2), u32::MAX).1),
             Group::Private(lane) => {
                 let next = private.map_or(NIL, |list| self.first_two(s, private_of(list, lane), WALK_MAX).1);
-                (u32::from(lane.0), link(next))
+                (u32::from(lane.0), next)
             }
             Group::Class(..) => return nothing(work),
         };
+        self.chosen_contact(s, top, lane, next, eligible, now_ms)
+    }
+
+    /// The answer of a seat's search. `next` stands behind the winner in `lane`, or is [`NIL`].
+    #[inline(always)]
+    fn chosen_contact(&self, s: SeatSlot, mut top: Top, lane: u32, next: u32, eligible: u32, now_ms: i64) -> Selected {
+        let seat = &self.seats[s.0 as usize];
         let terms = self.terms_at(lane as usize, top.best.key, matches!(top.group, Group::Private(_)), seat, now_ms);
-        if let Some((key, tie, at)) = next {
+        if let Some(&Link { key, tie, .. }) = self.tickets.get(next as usize).map(|ticket| &ticket.link) {
             // Same lane, same seat: only the wait term differs.
             let score = terms.score() - terms.wait + self.lane_heads[lane as usize].wait(key, now_ms);
-            top.succeed(Bid { score, key, tie, at });
+            top.succeed(Bid { score, key, tie, at: next });
         }
         let runner_up = (top.second.at != NIL).then_some(RunnerUp { id: top.second.tie, score: top.second.score });
         let passed = Passed { excluded: top.excluded, ineligible: self.standing.count() - eligible };
         let (ticket, contact) = (TicketSlot(top.best.at), ContactId(top.best.tie));
         let choice = Choice { ticket, contact, seat: s, seat_id: seat.id(), terms, runner_up, candidates: top.candidates, passed };
-        Selected { choice: Some(choice), work }
+        Selected { choice: Some(choice), work: top.work() }
     }
 
     /// Lanes whose head is not simply the candidate, or that no list names yet: the first two kinds of their tickets are looked
@@ -566,6 +610,7 @@ impl Market {
         (first, NIL, before)
     }
 
+    #[inline]
     pub(super) fn by_skill(&self) -> bool {
         matches!(self.rule.selection, Selection::BestSkilled | Selection::LeastSkilled)
     }

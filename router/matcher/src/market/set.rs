@@ -34,7 +34,7 @@ impl Set {
         self.len
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn has(&self, at: u32) -> bool {
         if self.list.is_empty() { row_has(&self.words, at) } else { self.list.binary_search(&at).is_ok() }
     }

@@ -73,6 +73,7 @@ impl Ticket {
 
 impl Market {
     /// Tickets that can still be inserted.
+    #[inline]
     pub fn tickets_free(&self) -> u32 {
         self.limits.tickets.saturating_sub((self.tickets.len() - self.tickets_freed.len()) as u32)
     }
@@ -210,6 +211,12 @@ impl Market {
     pub fn ticket_remove(&mut self, t: TicketSlot) {
         self.live_ticket(t);
         self.unstand(t.0);
+        self.ticket_free(t);
+    }
+
+    /// Frees the slot of a held ticket.
+    #[inline(always)]
+    pub(super) fn ticket_free(&mut self, t: TicketSlot) {
         let ticket = &mut self.tickets[t.0 as usize];
         let (lane, pool) = (ticket.lane, ticket.pool);
         ticket.stands = Stands::Vacant;
@@ -236,6 +243,7 @@ impl Market {
             || pool.as_slice().len() == EXCLUSIONS_MAX && self.exceptional.get(&at).is_some_and(|set| set.contains(&seat))
     }
 
+    #[inline(always)]
     pub(super) fn live_ticket(&self, t: TicketSlot) -> &Ticket {
         let ticket = &self.tickets[t.0 as usize];
         assert!(ticket.stands != Stands::Vacant, "no ticket in the slot");
@@ -243,6 +251,7 @@ impl Market {
     }
 
     /// The seat a ticket is reserved for, unless that seat has signed out.
+    #[inline]
     pub(super) fn reserved_seat(&self, ticket: &Ticket) -> Option<SeatSlot> {
         if ticket.reserved == NIL {
             return None;
@@ -258,10 +267,12 @@ impl Market {
         self.stand(at);
     }
 
+    #[inline(always)]
     fn reservation(&self, seat: Option<SeatSlot>) -> (u32, u32) {
         seat.map_or((NIL, 0), |slot| (slot.0, self.live_seat(slot).generation))
     }
 
+    #[inline(always)]
     fn key_in(&self, lane: LaneId, arrived: Timestamp, head_start: Millis) -> i64 {
         // No seat's term counts in the overdue tier, and no head start.
         let head = &self.lane_heads[usize::from(lane.0)];
@@ -281,12 +292,14 @@ impl Market {
         }
     }
 
+    #[inline(always)]
     pub(super) fn lane_populate(&mut self, lane: LaneId) {
         let population = &mut self.lanes[usize::from(lane.0)].population;
         self.lanes_populated += u32::from(*population == 0);
         *population += 1;
     }
 
+    #[inline(always)]
     pub(super) fn lane_depopulate(&mut self, lane: LaneId) {
         let population = &mut self.lanes[usize::from(lane.0)].population;
         *population -= 1;
@@ -379,11 +392,15 @@ impl Market {
     }
 
     /// One ticket more, or less, stands in a lane: see [`Self::overdue_large_lanes`].
-    #[inline]
+    #[inline(always)]
     fn count_overdue(&mut self, l: usize, more: bool) {
-        if self.lane_heads[l].seat_mask() != 0 {
-            return;
+        if self.lane_heads[l].seat_mask() == 0 {
+            self.count_overdue_large(l, more);
         }
+    }
+
+    #[inline(never)]
+    fn count_overdue_large(&mut self, l: usize, more: bool) {
         let (lane, spec) = (LaneId(l as u16), &self.lane_specs[l].spec);
         debug_assert_eq!(spec.tier, Tier::Overdue);
         if spec.weight == 1 && spec.requires.clauses().iter().all(|clause| clause.lacks().is_empty()) {

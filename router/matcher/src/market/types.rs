@@ -174,6 +174,7 @@ impl Exclusions {
     }
 
     /// The seats, in the order in which they came.
+    #[inline]
     pub fn as_slice(&self) -> &[SeatId] {
         &self.seats[..self.len]
     }

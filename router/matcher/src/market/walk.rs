@@ -58,6 +58,7 @@ impl Market {
 
     /// Whether a contact of the lane walks the ranks. A lane that few classes may serve compares those: each that is idle is a line
     /// of memory, as are 128 seats that a walk passes; where both come to as much was measured.
+    #[inline]
     pub(super) fn walks(&self, lane: usize) -> bool {
         let all = self.classes.len() as u64;
         if !self.lane_heads[lane].simple || all <= u64::from(self.crowd) || self.ranks.standing() > RANKS_MAX {
