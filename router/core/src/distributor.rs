@@ -13,6 +13,7 @@
 
 mod assignees;
 mod callbacks;
+pub(crate) mod direct;
 pub(crate) mod outbound;
 mod routing;
 
@@ -429,6 +430,10 @@ impl Distributor {
     /// The next search that the acts so far have left to do.
     #[inline]
     pub fn next_look(&mut self, now: Timestamp) -> Option<Look> {
+        if self.looks.is_empty() { None } else { self.pop_look(now) }
+    }
+
+    fn pop_look(&mut self, now: Timestamp) -> Option<Look> {
         loop {
             let look = self.looks.pop_front()?;
             if matches!(look, Look::Again(ticket) if self.market.ticket_contact(ticket).is_none()) {
@@ -533,40 +538,16 @@ impl Distributor {
         preferred: &[(SeatId, u8)],
         now: Timestamp,
     ) -> Option<TicketSlot> {
-        let entered = self.entered(kind, now)?;
-        let mut kind = kind.0;
-        while self.kinds[kind as usize].queue != entered {
-            kind = self.kinds[kind as usize].overflow?;
-        }
-        let lanes = &self.kinds[kind as usize];
-        let queue = &self.plan.queues[usize::from(lanes.queue)];
-        self.peak.enters(queue.name, self.queue_lengths[usize::from(lanes.queue)], now);
-        self.queue_lengths[usize::from(lanes.queue)] += 1;
-        let step = self.step_from(kind, 0, preferred, now);
+        let (standing, lane, head_start) = self.admit(kind, arrived, preferred, now)?;
         let ticket = self.market.ticket_insert(TicketSpec {
             contact,
-            lane: LaneId(lanes.lanes[usize::from(step)][0]),
+            lane,
             arrived,
-            head_start: self.plan.classes[usize::from(lanes.class)].head_start,
+            head_start,
             excluded: Exclusions::NONE,
             reserved: None,
         });
-        let wait = Wait {
-            requested_at: arrived,
-            step_entered_at: now,
-            reserved_until: Timestamp::NEVER,
-            step,
-            overdue: false,
-            last_call: Timestamp::NEVER,
-            is_called_back: false,
-            is_woken: false,
-            times_out_at: None,
-        };
-        let standing = Standing { kind, wait };
-        match self.standing.get_mut(ticket.0 as usize) {
-            Some(place) => *place = standing,
-            None => self.standing.push(standing),
-        }
+        self.set_standing(ticket, standing);
         if !preferred.is_empty() {
             steps::prefer(&mut self.market, ticket, preferred);
         }
@@ -580,6 +561,55 @@ impl Distributor {
             }
         }
         Some(ticket)
+    }
+
+    /// Counts a new contact in the queue that it enters, and gives its wait, lane and head start.
+    #[inline(always)]
+    fn admit(
+        &mut self,
+        kind: Kind,
+        arrived: Timestamp,
+        preferred: &[(SeatId, u8)],
+        now: Timestamp,
+    ) -> Option<(Standing, LaneId, Millis)> {
+        let entered = self.entered(kind, now)?;
+        let mut kind = kind.0;
+        while self.kinds[kind as usize].queue != entered {
+            kind = self.kinds[kind as usize].overflow?;
+        }
+        let lanes = &self.kinds[kind as usize];
+        let queue = &self.plan.queues[usize::from(lanes.queue)];
+        self.peak.enters(queue.name, self.queue_lengths[usize::from(lanes.queue)], now);
+        self.queue_lengths[usize::from(lanes.queue)] += 1;
+        let step = self.step_from(kind, 0, preferred, now);
+        let wait = Wait {
+            requested_at: arrived,
+            step_entered_at: now,
+            reserved_until: Timestamp::NEVER,
+            step,
+            overdue: false,
+            last_call: Timestamp::NEVER,
+            is_called_back: false,
+            is_woken: false,
+            times_out_at: None,
+        };
+        let lane = LaneId(lanes.lanes[usize::from(step)][0]);
+        Some((Standing { kind, wait }, lane, self.plan.classes[usize::from(lanes.class)].head_start))
+    }
+
+    #[inline(always)]
+    fn set_standing(&mut self, ticket: TicketSlot, standing: Standing) {
+        match self.standing.get_mut(ticket.0 as usize) {
+            Some(place) => *place = standing,
+            None => self.standing.push(standing),
+        }
+    }
+
+    /// The ticket no longer counts towards the length of its queue.
+    #[inline(always)]
+    fn count_out(&mut self, ticket: TicketSlot) {
+        let kind = self.standing[ticket.0 as usize].kind;
+        self.queue_lengths[usize::from(self.kinds[kind as usize].queue)] -= 1;
     }
 
     /// The customer is called back instead of waiting in line: no patience of the policy ends it, and it takes the whole agent.
@@ -707,8 +737,7 @@ impl Distributor {
 
     /// A waiting contact leaves.
     pub fn leave(&mut self, ticket: TicketSlot) {
-        let kind = self.standing[ticket.0 as usize].kind;
-        self.queue_lengths[usize::from(self.kinds[kind as usize].queue)] -= 1;
+        self.count_out(ticket);
         self.market.ticket_remove(ticket);
         self.exclusions.forget(ticket);
         if self.plan.has_routing {

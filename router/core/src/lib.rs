@@ -63,6 +63,7 @@ mod timers;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::compat::{NewerExits, exit_totals};
+    pub use crate::distributor::direct::Direct;
     pub use crate::distributor::outbound::Dialling;
     pub use crate::embed::call::{EMBEDDED_ACCOUNT, Found, embedded_account, give_inputs, look_up};
     pub use crate::embed::events::Translator;

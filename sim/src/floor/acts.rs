@@ -9,6 +9,7 @@ use crate::kernel::EntryId;
 use crate::report::Passage;
 use crate::workload::whole_ms;
 use tidegate_core::distributor::{Kind, Look, Waits};
+use tidegate_core::internal::Direct;
 use tidegate_matcher::market::{Choice, TicketSlot};
 use tidegate_model::record::Exit;
 use tidegate_model::{ContactId, ReasonName, SeatId, Timestamp};
@@ -18,7 +19,7 @@ const QUEUE_FULL: ReasonName = ReasonName::of("queue full");
 /// Times past this are for ever.
 const FOR_EVER: f64 = 1e15;
 
-impl Floor<'_> {
+impl<const PLAIN: bool> Floor<'_, PLAIN> {
     /// A new customer.
     #[inline(always)]
     pub(super) fn arrives(&mut self, d: usize, now: u64) {
@@ -39,6 +40,7 @@ impl Floor<'_> {
     }
 
     /// A customer who has been here before.
+    #[inline(never)]
     pub(super) fn comes_again(&mut self, slot: u32, now: u64) {
         let contact = &mut self.contacts[slot as usize];
         let d = usize::from(contact.came_as);
@@ -59,18 +61,18 @@ impl Floor<'_> {
         self.begins(slot, now);
     }
 
-    #[inline]
+    #[inline(always)]
     fn begins(&mut self, slot: u32, now: u64) {
-        if !self.pausing.is_empty() && self.skips_queue(slot, now) {
+        if !PLAIN && !self.pausing.is_empty() && self.skips_queue(slot, now) {
             return;
         }
-        if self.setup.has_turns {
+        if !PLAIN && self.setup.has_turns {
             self.draw_turns(slot, now);
         }
-        if !self.takes_trunk(slot, now) {
+        if !PLAIN && !self.takes_trunk(slot, now) {
             return;
         }
-        if !self.setup.policy.peak_plans().is_empty() {
+        if !PLAIN && !self.setup.policy.peak_plans().is_empty() {
             self.begins_with_plans(slot, now);
         } else if self.setup.pools.is_empty() || !self.bot_takes(slot, now) {
             self.asks(slot, None, now);
@@ -78,40 +80,35 @@ impl Floor<'_> {
     }
 
     /// A contact asks for an agent, or asks anew after a transfer.
-    #[inline]
+    #[inline(always)]
     pub(super) fn asks(&mut self, slot: u32, excluded: Option<SeatId>, now: u64) {
         let mut request = self.coming[usize::from(self.contacts[slot as usize].demand)].kind;
+        if PLAIN && excluded.is_none() && Direct(&mut self.distributor).is_possible() {
+            return self.asks_directly(slot, request, now);
+        }
         if self.distributor.has_routing() && excluded.is_none() {
             request = self.distributor.overflow_by_wait(request, Timestamp(now));
         }
         self.asks_as(slot, request, excluded, now);
     }
 
-    #[inline]
+    #[inline(never)]
     pub(super) fn asks_as(&mut self, slot: u32, request: Kind, excluded: Option<SeatId>, now: u64) {
         let contact = &mut self.contacts[slot as usize];
-        if contact.asked == u64::MAX {
-            contact.asked = now;
-        }
-        let (asked, number, d) = (Timestamp(contact.asked), ContactId(contact.number), usize::from(contact.demand));
+        let (asked, number, d) = (contact.asks_at(now), ContactId(contact.number), usize::from(contact.demand));
         let has_preferred = !self.setup.demands[d].preferred.is_empty() && !contact.had_agent;
         let preferred = if has_preferred { self.draw_preferred(d, number.0) } else { Vec::new() };
         self.tell(Happened::Asks { at_ms: now, contact: number.0, demand: d as u32 });
         let offer = self.distributor.peak_offer(request, Timestamp(now));
         let Some(ticket) = self.distributor.enqueue_preferring(request, number, asked, excluded, &preferred, Timestamp(now)) else {
-            self.contacts[slot as usize].left_queue = now;
-            self.exits(slot, Exit::Refused(QUEUE_FULL), now);
-            return self.forget(slot);
+            return self.is_refused(slot, now);
         };
+        self.set_owner(ticket, slot);
         let contact = &mut self.contacts[slot as usize];
         contact.ticket = ticket.0;
         contact.state = State::Waiting;
         if contact.has_turns {
             self.conversations.set_kind(slot, self.distributor.async_kind(ticket));
-        }
-        match self.owner.get_mut(ticket.0 as usize) {
-            Some(owner) => *owner = slot,
-            None => self.owner.push(slot),
         }
         if self.finds_seat(ticket, now) {
             return;
@@ -119,21 +116,65 @@ impl Floor<'_> {
         if offer.is_some() {
             self.hears_offer(slot, now);
         }
+        self.begins_wait(slot, now);
+    }
+
+    /// As [`Self::asks_as`], with the search and the assignment in the same call.
+    #[inline(always)]
+    fn asks_directly(&mut self, slot: u32, request: Kind, now: u64) {
         let contact = &mut self.contacts[slot as usize];
+        let (asked, number, demand) = (contact.asks_at(now), contact.number, u32::from(contact.demand));
+        self.tell(Happened::Asks { at_ms: now, contact: number, demand });
+        let Some((ticket, agent)) = Direct(&mut self.distributor).enqueue(request, ContactId(number), asked, Timestamp(now)) else {
+            return self.is_refused(slot, now);
+        };
+        self.set_owner(ticket, slot);
+        if let Some(agent) = agent {
+            return self.is_assigned(slot, (agent.0 - 1) as u32, now);
+        }
+        let contact = &mut self.contacts[slot as usize];
+        contact.ticket = ticket.0;
+        contact.state = State::Waiting;
+        self.begins_wait(slot, now);
+    }
+
+    #[inline(always)]
+    fn set_owner(&mut self, ticket: TicketSlot, slot: u32) {
+        match self.owner.get_mut(ticket.0 as usize) {
+            Some(owner) => *owner = slot,
+            None => self.owner.push(slot),
+        }
+    }
+
+    #[cold]
+    fn is_refused(&mut self, slot: u32, now: u64) {
+        self.contacts[slot as usize].left_queue = now;
+        self.exits(slot, Exit::Refused(QUEUE_FULL), now);
+        self.forget(slot);
+    }
+
+    /// A contact has found no agent.
+    #[inline(always)]
+    fn begins_wait(&mut self, slot: u32, now: u64) {
+        let contact = &mut self.contacts[slot as usize];
+        let d = usize::from(contact.demand);
         contact.waits_in_area = true;
         self.queues[usize::from(contact.came_as)].up(now);
         if contact.patience < FOR_EVER && !contact.called_back {
             let until = now + whole_ms(contact.patience);
             contact.entry = self.agenda.schedule_later(Timestamp(now), Timestamp(until), kind::PATIENCE, slot);
         }
-        if let Some(callback) = &self.setup.demands[d].callback
+        if !PLAIN
+            && let Some(callback) = &self.setup.demands[d].callback
             && contact.fate.takes_callback
             && !contact.had_agent
             && !contact.called_back
         {
             contact.call = self.agenda.schedule_later(Timestamp(now), Timestamp(now + callback.after_ms), kind::CALLBACK, slot);
         }
-        self.calls_to_desks(d, now);
+        if !PLAIN {
+            self.calls_to_desks(d, now);
+        }
         self.arm(slot, now);
     }
 
@@ -155,23 +196,28 @@ impl Floor<'_> {
     }
 
     /// Searches that an act has left for others: an exclusion has lapsed, or an agent no longer holds capacity.
-    #[inline]
+    #[inline(always)]
     pub(super) fn others_look(&mut self, now: u64) {
         while let Some(look) = self.distributor.next_look(Timestamp(now)) {
-            match look {
-                Look::ForSeat(ticket) if !self.finds_seat(ticket, now) => self.arm(self.owner[ticket.0 as usize], now),
-                Look::Again(ticket) => self.searches_again(ticket, now),
-                Look::ForContact(seat) => {
-                    self.looks((seat.0 - 1) as u32, now);
-                    self.resumes((seat.0 - 1) as u32, now);
-                }
-                _ => {}
+            self.follows(look, now);
+        }
+    }
+
+    #[inline(never)]
+    fn follows(&mut self, look: Look, now: u64) {
+        match look {
+            Look::ForSeat(ticket) if !self.finds_seat(ticket, now) => self.arm(self.owner[ticket.0 as usize], now),
+            Look::Again(ticket) => self.searches_again(ticket, now),
+            Look::ForContact(seat) => {
+                self.looks((seat.0 - 1) as u32, now);
+                self.resumes((seat.0 - 1) as u32, now);
             }
+            _ => {}
         }
     }
 
     /// Asks the distributor when this wait changes by itself.
-    #[inline]
+    #[inline(always)]
     pub(super) fn arm(&mut self, slot: u32, now: u64) {
         let contact = &mut self.contacts[slot as usize];
         contact.due = match self.distributor.deadline(TicketSlot(contact.ticket)) {
@@ -182,6 +228,7 @@ impl Floor<'_> {
     }
 
     /// A relaxation step, the overdue tier or the policy's patience has come.
+    #[inline(never)]
     pub(super) fn due(&mut self, slot: u32, now: u64) {
         let ticket = TicketSlot(self.contacts[slot as usize].ticket);
         match self.distributor.due(ticket, Timestamp(now)) {
@@ -216,6 +263,7 @@ impl Floor<'_> {
     }
 
     /// Patience is over.
+    #[inline(never)]
     pub(super) fn hangs_up(&mut self, slot: u32, now: u64) {
         let Contact { number, arrived, came_as, ticket, agent, state, fate, times, .. } = self.contacts[slot as usize];
         let ticket = TicketSlot(ticket);
@@ -266,14 +314,14 @@ impl Floor<'_> {
     }
 
     /// An agent with free units looks for contacts.
-    #[inline]
+    #[inline(never)]
     pub(super) fn looks(&mut self, agent: u32, now: u64) {
         let Agent { open, seat, group } = self.view(agent);
         let (true, Some(seat)) = (open, seat) else { return };
-        if !self.outbound.waiting.is_empty() {
+        if !PLAIN && !self.outbound.waiting.is_empty() {
             self.connect_waiting(now);
         }
-        if self.searches_in_full {
+        if !PLAIN && self.searches_in_full {
             while self.looks_once(agent, now) {}
             return;
         }
@@ -282,7 +330,7 @@ impl Floor<'_> {
                 break;
             }
             self.matches(choice, now);
-            if self.setup.groups[group].profile.units == 1 && !self.parks {
+            if self.setup.groups[group].profile.units == 1 && !self.parks() {
                 break;
             }
         }
@@ -304,11 +352,18 @@ impl Floor<'_> {
             return self.makes_offer(choice, now);
         }
         self.distributor.assign(choice, Timestamp(now));
+        self.is_assigned(slot, agent, now);
+    }
+
+    #[inline(always)]
+    fn is_assigned(&mut self, slot: u32, agent: u32, now: u64) {
+        self.contacts[slot as usize].agent = agent;
         self.agents[agent as usize].held += 1;
         self.serves(slot, now);
         self.may_give_way(agent, now);
     }
 
+    #[inline(never)]
     pub(super) fn accepts(&mut self, slot: u32, now: u64) {
         let contact = &self.contacts[slot as usize];
         let (ticket, agent) = (TicketSlot(contact.ticket), contact.agent);
@@ -320,14 +375,14 @@ impl Floor<'_> {
         if freed.is_empty() {
             return self.may_give_way(agent, now);
         }
-        freed.extend(self.parks.then_some(agent));
+        freed.extend(self.parks().then_some(agent));
         self.look_in_turn(freed, now);
     }
 
     /// What is served may give way where an offer did not: the agent looks once more.
-    #[inline]
+    #[inline(always)]
     pub(super) fn may_give_way(&mut self, agent: u32, now: u64) {
-        if self.parks {
+        if self.parks() {
             self.looks(agent, now);
             self.resumes(agent, now);
         }
@@ -345,7 +400,8 @@ impl Floor<'_> {
         agent.takes(&mut self.areas[g], now);
         let mut factor = group.factor(agent.factor, agent.served, d);
         agent.served += 1;
-        if contact.called_back
+        if !PLAIN
+            && contact.called_back
             && contact.fate.not_reached
             && let Some(callback) = &self.setup.demands[d].callback
         {
@@ -362,8 +418,8 @@ impl Floor<'_> {
         self.chain.word(u64::from(id));
         let number = contact.number;
         self.tell(Happened::Meets { at_ms: now, contact: number, agent: id });
-        let contact = &mut self.contacts[slot as usize];
-        if self.setup.demands[d].slow_down.is_empty() && !self.parks {
+        if self.setup.demands[d].slow_down.is_empty() && !self.parks() {
+            let contact = &mut self.contacts[slot as usize];
             contact.entry = self.agenda.schedule(Timestamp(now + whole_ms(contact.work)), kind::END, slot);
         } else {
             self.agents[id as usize].beside.push(slot);
@@ -374,8 +430,8 @@ impl Floor<'_> {
     /// Contacts in one seat slow each other down: what is left of each goes on at the pace of so many. Parked ones stand still.
     pub(super) fn share(&mut self, agent: u32, now: u64) {
         let beside = std::mem::take(&mut self.agents[agent as usize].beside);
-        let seat = self.agents[agent as usize].seat;
-        let parked: Vec<ContactId> = seat.into_iter().flat_map(|seat| self.distributor.parked(seat)).collect();
+        let seat = self.agents[agent as usize].seat.filter(|_| self.parks());
+        let parked: Vec<ContactId> = seat.map_or_else(Vec::new, |seat| self.distributor.parked(seat).collect());
         let others = beside.len().saturating_sub(1 + parked.len());
         for &slot in &beside {
             let contact = &mut self.contacts[slot as usize];
@@ -397,26 +453,28 @@ impl Floor<'_> {
     }
 
     /// An agent has looked for contacts: what he had parked goes on if none came that goes first.
+    #[inline]
     pub(super) fn resumes(&mut self, agent: u32, now: u64) {
-        if let (true, Some(seat)) = (self.parks, self.agents[agent as usize].seat) {
+        if let (true, Some(seat)) = (self.parks(), self.agents[agent as usize].seat) {
             self.distributor.resume(seat);
             self.share(agent, now);
         }
     }
 
     /// A segment ends: the contact leaves or is handed on, the seat wraps up.
-    #[inline]
+    #[inline(always)]
     pub(super) fn ends(&mut self, slot: u32, now: u64) {
-        if self.contacts[slot as usize].has_turns && self.awaits_reply(slot, now) {
+        if !PLAIN && self.contacts[slot as usize].has_turns && self.awaits_reply(slot, now) {
             return;
         }
         let Contact { number, agent, demand, fate, called_back, wrap_up, .. } = self.contacts[slot as usize];
+        let called_back = !PLAIN && called_back;
         let demand = &self.setup.demands[usize::from(demand)];
         self.tell(Happened::Ends { at_ms: now, contact: number, agent });
-        if let (true, Some(seat)) = (self.parks || called_back, self.agents[agent as usize].seat) {
+        if let (true, Some(seat)) = (self.parks() || called_back, self.agents[agent as usize].seat) {
             self.distributor.wrap_up(seat, ContactId(number), Timestamp(now));
         }
-        if !demand.slow_down.is_empty() || self.parks {
+        if !demand.slow_down.is_empty() || self.parks() {
             self.agents[agent as usize].beside.retain(|other| *other != slot);
             self.share(agent, now);
         }
@@ -426,7 +484,7 @@ impl Floor<'_> {
             Some((_, to)) => self.is_handed_on(self.contacts[slot as usize], to, now),
             None if unreached => self.exits(slot, Exit::CallbackNotReached, now),
             None => {
-                self.exits(slot, Exit::Served, now);
+                self.counts_exit(slot, Exit::Served, now);
                 if fate.repeats {
                     self.repeats(self.contacts[slot as usize], now);
                 }
@@ -442,6 +500,7 @@ impl Floor<'_> {
     }
 
     /// The contact goes on in a slot of its own.
+    #[inline(never)]
     fn is_handed_on(&mut self, contact: Contact, to: usize, now: u64) {
         if self.is_counted(contact.arrived) {
             self.demands[usize::from(contact.came_as)].transfers += 1;
@@ -454,6 +513,7 @@ impl Floor<'_> {
         self.asks(slot, Some(SeatId(u64::from(contact.agent) + 1)), now);
     }
 
+    #[inline(never)]
     fn repeats(&mut self, contact: Contact, now: u64) {
         let Some(again) = &self.setup.demands[usize::from(contact.came_as)].repeat else { return };
         if contact.times >= again.times_max {
@@ -493,7 +553,7 @@ impl Floor<'_> {
         if self.is_counted(contact.arrived) {
             self.demands[usize::from(contact.came_as)].handled_ms += now - contact.began;
         }
-        if let Some(hidden) = &self.setup.groups[g].hidden_idle {
+        if !PLAIN && let Some(hidden) = &self.setup.groups[g].hidden_idle {
             let lasts = whole_ms(hidden.sample(&mut self.hidden));
             if lasts > 0 {
                 self.contacts[slot as usize].entry = self.agenda.schedule(Timestamp(now + lasts), kind::RELEASE, slot);
@@ -513,7 +573,7 @@ impl Floor<'_> {
         let number = contact.number;
         self.tell(Happened::Releases { at_ms: now, contact: number, agent: id });
         self.forget(slot);
-        if demand.has_pauses {
+        if !PLAIN && demand.has_pauses {
             self.begins_pause(id, now);
         }
         self.frees_units(id, number, units, now);
@@ -526,6 +586,16 @@ impl Floor<'_> {
         let agent = &mut self.agents[id as usize];
         agent.held -= 1;
         if let Some(seat) = agent.seat {
+            if PLAIN && agent.open && Direct(&mut self.distributor).is_possible() {
+                let has_several_units = self.setup.groups[usize::from(agent.group)].profile.units != 1;
+                if let Some(ticket) = Direct(&mut self.distributor).release(seat, units, Timestamp(now)) {
+                    self.is_assigned(self.owner[ticket.0 as usize], id, now);
+                    if has_several_units {
+                        self.looks(id, now);
+                    }
+                }
+                return;
+            }
             self.distributor.release(seat, ContactId(number), units, Timestamp(now));
         }
         if !agent.open {
@@ -603,8 +673,14 @@ impl Floor<'_> {
     }
 
     /// The contact leaves by this exit: it is counted, here and in the series.
-    #[inline]
+    #[inline(never)]
     pub(super) fn exits(&mut self, slot: u32, exit: Exit, now: u64) {
+        self.counts_exit(slot, exit, now);
+    }
+
+    /// Inlined for the commonest exit, where most of its branches fall away.
+    #[inline(always)]
+    fn counts_exit(&mut self, slot: u32, exit: Exit, now: u64) {
         self.frees_trunk(slot);
         let contact = &self.contacts[slot as usize];
         let d = usize::from(contact.came_as);
@@ -622,22 +698,19 @@ impl Floor<'_> {
         let Some(asked_ms) = asked_ms else { return };
         let waited = left_queue_ms - asked_ms;
         self.waits[d].record(waited, exit.was_served());
-        self.demands[d].late += u64::from(waited > self.setup.demands[d].deadline_ms);
+        let demand = &self.setup.demands[d];
+        self.demands[d].late += u64::from(waited > demand.deadline_ms);
         let place = (asked_ms / self.setup.grid_ms) as usize;
-        let alone = self.by_demand.get_mut(d).and_then(|series| series.get_mut(place));
-        for interval in self.series.get_mut(place).into_iter().chain(alone) {
-            let served = matches!(exit, Exit::Served | Exit::CustomerLeft);
-            interval.offered += 1;
-            interval.served += u64::from(served);
-            interval.abandoned += u64::from(exit == Exit::AbandonedWaiting);
-            let within = waited <= self.setup.demands[d].within_ms;
-            interval.served_within += u64::from(served && within);
-            interval.left_within += u64::from(within);
-            interval.wait_ms += waited;
+        let within = waited <= demand.within_ms;
+        if let Some(interval) = self.series.get_mut(place) {
+            interval.count(exit, waited, within);
+        }
+        if let Some(interval) = self.by_demand.get_mut(d).and_then(|series| series.get_mut(place)) {
+            interval.count(exit, waited, within);
         }
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn forget(&mut self, slot: u32) {
         let contact = &mut self.contacts[slot as usize];
         contact.state = State::Free;

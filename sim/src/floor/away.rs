@@ -25,7 +25,7 @@ pub(super) enum Desk {
     Called(EntryId),
 }
 
-impl Floor<'_> {
+impl<const PLAIN: bool> Floor<'_, PLAIN> {
     /// An agent has looked for a contact after one was over; with nothing to do he may leave.
     #[inline]
     pub(super) fn may_step_away(&mut self, id: u32, now: u64) {

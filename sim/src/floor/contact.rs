@@ -8,6 +8,7 @@ use super::setup::{DemandSetup, PoolSetup};
 use crate::kernel::sample::{Uniform, pick};
 use crate::kernel::{Batched, EntryId, Purpose, Stream, Streams};
 use tidegate_core::distributor::Kind;
+use tidegate_model::Timestamp;
 
 /// Where a contact stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -111,7 +112,16 @@ impl Contact {
     /// Whether an entry of the agenda still counts for it.
     #[inline]
     pub(super) fn awaits(&self, entry: EntryId) -> bool {
-        [self.entry, self.due, self.call].contains(&entry)
+        self.entry == entry || self.due == entry || self.call == entry
+    }
+
+    /// When it asked for an agent first: now, unless it has asked before.
+    #[inline]
+    pub(super) fn asks_at(&mut self, now: u64) -> Timestamp {
+        if self.asked == u64::MAX {
+            self.asked = now;
+        }
+        Timestamp(self.asked)
     }
 
     pub(super) const FREE: Self = Self {

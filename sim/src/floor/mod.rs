@@ -10,6 +10,7 @@
 //! - `play`: the loop over three sources of time; `acts`: what each event does; `away`, `pauses`: agents who leave their desk; `pools`: AI
 //!   agents; `trunks`: limited lines; `peak`: peak plans; `turns`: conversations of several turns;
 //! - `dialler`: an outbound campaign's list and counts; `outbound`: its calls;
+//! - `variant`: which of the loop's two compiled forms runs;
 //! - `resume`: a run that starts from a live state;
 //! - `outcome`: what is counted; `waits`: how long people waited, by day; `fair`: how evenly agents were busy.
 //!
@@ -34,6 +35,7 @@ mod routing;
 pub(crate) mod setup;
 mod trunks;
 mod turns;
+mod variant;
 mod waits;
 
 pub(crate) use dialler::CampaignOutcome;

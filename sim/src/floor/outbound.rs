@@ -46,7 +46,7 @@ enum Stage {
     HiddenIdle,
 }
 
-impl Floor<'_> {
+impl<const PLAIN: bool> Floor<'_, PLAIN> {
     /// Starts every call that is wanted now, one at a time. The campaign that dialled longest ago goes first.
     pub(super) fn pace(&mut self, now: u64) {
         let mut order: Vec<usize> = (0..self.diallers.len()).collect();

@@ -6,6 +6,7 @@
 use super::waits::WaitCounts;
 use crate::report::Counts;
 use serde::{Deserialize, Serialize};
+use tidegate_model::record::Exit;
 
 /// What happened in one replication.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -155,6 +156,17 @@ pub struct IntervalOutcome {
 }
 
 impl IntervalOutcome {
+    /// Counts a contact that asked for an agent. `within` says whether its wait was acceptable.
+    #[inline(always)]
+    pub(super) fn count(&mut self, exit: Exit, wait_ms: u64, within: bool) {
+        self.offered += 1;
+        self.served += u64::from(exit.was_served());
+        self.abandoned += u64::from(exit == Exit::AbandonedWaiting);
+        self.served_within += u64::from(exit.was_served() && within);
+        self.left_within += u64::from(within);
+        self.wait_ms += wait_ms;
+    }
+
     /// Both together.
     #[must_use]
     pub fn plus(&self, other: &Self) -> Self {

@@ -52,7 +52,7 @@ fn highest_rate(pauses: &Pauses, after_s: f64) -> f64 {
     (0..4).map(|level| pauses.rate(after_s, level)).fold(0.0, f64::max)
 }
 
-impl Floor<'_> {
+impl<const PLAIN: bool> Floor<'_, PLAIN> {
     /// An agent's contact is about to be released. If it is their only one, they pause.
     pub(super) fn begins_pause(&mut self, id: u32, now: u64) {
         let agent = &self.agents[id as usize];

@@ -42,7 +42,7 @@ impl Setup {
     }
 }
 
-impl Floor<'_> {
+impl<const PLAIN: bool> Floor<'_, PLAIN> {
     /// A period begins. As over the API, it replaces the plan's earlier expiry.
     pub(super) fn switches_plan(&mut self, period: u32, now: u64) {
         let PeakPeriod { name, lasts, accepts, .. } = &self.setup.scenario.peak_periods()[period as usize];

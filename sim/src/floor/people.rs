@@ -118,6 +118,7 @@ impl Agent {
     }
 
     /// A claim begins.
+    #[inline(always)]
     pub(super) fn takes(&mut self, areas: &mut Areas, now: u64) {
         self.held += 1;
         self.busy += 1;
@@ -129,6 +130,7 @@ impl Agent {
     }
 
     /// A claim's wrap-up is over; unseen idle time may follow.
+    #[inline(always)]
     pub(super) fn rests(&mut self, areas: &mut Areas, now: u64) {
         self.busy -= 1;
         areas.engaged.down(now);

@@ -187,13 +187,13 @@ pub(super) mod kind {
     pub(in crate::floor) const TURN: u8 = 10;
 }
 
-pub(super) struct Floor<'s> {
+/// One replication. The code is compiled twice: `PLAIN` leaves out the checks for rarer features, and assigns contacts directly.
+/// [`Setup`] chooses, and both give the same results.
+pub(super) struct Floor<'s, const PLAIN: bool> {
     pub setup: &'s Setup,
     pub tallies: &'s mut [Tally],
     pub observer: Option<&'s mut dyn FnMut(Happened)>,
     pub distributor: Distributor,
-    /// Whether the policy parks contacts.
-    pub parks: bool,
     /// Whether an agent's search covers more than the lanes: routing settings, or turns of their own.
     pub searches_in_full: bool,
     pub conversations: Conversations,
@@ -260,9 +260,10 @@ fn dealt(factors: &[f64], stream: impl Fn() -> Stream) -> Vec<f64> {
     dealt
 }
 
-impl<'s> Floor<'s> {
+impl<'s, const PLAIN: bool> Floor<'s, PLAIN> {
     pub(super) fn new(
         setup: &'s Setup,
+        mut distributor: Distributor,
         seed: u64,
         number: u64,
         antithetic: bool,
@@ -273,10 +274,6 @@ impl<'s> Floor<'s> {
         let (set, mirrored) = if antithetic { (number / 2, number % 2 == 1) } else { (number, false) };
         let streams = Streams::new(Mrg32k3a::from_seed(seed), set);
         let stream = |purpose, entity: usize| Stream::new(streams.for_(purpose, entity as u64), mirrored);
-        let policy = super::hours::on_run_clock(&setup.policy, setup.scenario.base());
-        let mut distributor =
-            Distributor::with_policy(setup.limits, policy, Timestamp(0)).expect("the policy was checked when it was read");
-        setup.queues_of_pools().for_each(|queue| distributor.set_staffed_elsewhere(queue));
         let coming: Vec<Coming> = setup
             .demands
             .iter()
@@ -371,7 +368,6 @@ impl<'s> Floor<'s> {
             setup,
             tallies,
             observer,
-            parks: distributor.parks(),
             searches_in_full: distributor.has_routing() || setup.has_turns,
             conversations: Conversations::new(setup, |entity| stream(Purpose::Fate, entity)),
             distributor,
@@ -399,19 +395,20 @@ impl<'s> Floor<'s> {
     pub(super) fn play_until(&mut self, stop: u64) -> u64 {
         let mut now = 0;
         let (mut coming, mut at_coming) = self.next_arrival();
+        let mut at_change = self.next_change();
         loop {
-            let at_change = self.changes.get(self.changed).map_or(u64::MAX, |(at, _)| *at);
             let contacts = &self.contacts;
             self.agenda.settle(Timestamp(at_change.min(at_coming)), |entry| contacts[entry.place as usize].awaits(entry.id));
-            let at_entry = self.agenda.next_time().map_or(u64::MAX, |at| at.0);
-            let deadline_first = at_change == at_entry && at_entry < stop && self.agenda.is_deadline_next();
-            if at_change <= at_entry && at_change <= at_coming && !deadline_first {
+            let at_entry = self.agenda.next_ms();
+            let is_deadline_first = || at_change == at_entry && at_entry < stop && self.agenda.is_deadline_next();
+            if at_change <= at_entry && at_change <= at_coming && !is_deadline_first() {
                 // Ticks alone do not keep a day going.
                 if at_change == u64::MAX || at_change > stop {
                     break;
                 }
                 now = at_change;
                 self.change(now);
+                at_change = self.next_change();
             } else if at_entry <= at_coming {
                 if at_entry >= stop {
                     break;
@@ -434,11 +431,15 @@ impl<'s> Floor<'s> {
             }
             self.others_look(now);
             // Agents who come or go together all do so before anybody dials.
-            if !self.diallers.is_empty() && self.changes.get(self.changed).is_none_or(|(at, _)| *at > now) {
+            if !PLAIN && !self.diallers.is_empty() && at_change > now {
                 self.pace(now);
             }
         }
         now
+    }
+
+    fn next_change(&self) -> u64 {
+        self.changes.get(self.changed).map_or(u64::MAX, |(at, _)| *at)
     }
 
     /// The demand that comes next, and when. Few demands: a scan beats any structure.
@@ -453,15 +454,15 @@ impl<'s> Floor<'s> {
         best
     }
 
-    #[inline]
+    #[inline(always)]
     fn entry(&mut self) -> bool {
         let Some(entry) = self.agenda.pop() else { return false };
         let (now, slot) = (entry.at.0, entry.place);
         match entry.kind {
-            kind::AT_DESK => return self.is_back(slot, entry.id, now),
+            kind::AT_DESK if !PLAIN => return self.is_back(slot, entry.id, now),
             kind::TURN => return self.turn_comes(slot as usize, entry.id, now),
-            kind::PACE => return self.wakes_dialler(slot, entry.id),
-            kind::CALL => return self.call_goes_on(slot, entry.id, now),
+            kind::PACE if !PLAIN => return self.wakes_dialler(slot, entry.id),
+            kind::CALL if !PLAIN => return self.call_goes_on(slot, entry.id, now),
             _ => {}
         }
         let contact = &mut self.contacts[slot as usize];
@@ -488,14 +489,17 @@ impl<'s> Floor<'s> {
             kind::ASIDE => self.searches_for_turn(slot, now),
             _ => self.is_offered_callback(slot, now),
         }
-        self.shed();
+        if self.agenda.len() > 4_096 {
+            self.shed();
+        }
         true
     }
 
     /// Sheds entries that no longer count when they outnumber the contacts.
+    #[inline(never)]
     fn shed(&mut self) {
         let live = self.contacts.len() - self.free.len() + self.outbound.calls.len();
-        if self.agenda.len() > 4_096 && self.agenda.len() > 4 * live {
+        if self.agenda.len() > 4 * live {
             let (contacts, agents, pools) = (&self.contacts, &self.agents, &self.pools);
             self.agenda.retain(|entry| {
                 if entry.kind == kind::AT_DESK {
@@ -515,6 +519,7 @@ impl<'s> Floor<'s> {
         }
     }
 
+    #[inline(never)]
     fn change(&mut self, now: u64) {
         let (_, change) = self.changes[self.changed];
         self.changed += 1;
@@ -606,6 +611,12 @@ impl<'s> Floor<'s> {
             fairness: self.windows.groups,
             waits: self.waits,
         }
+    }
+
+    /// Whether the policy parks contacts.
+    #[inline(always)]
+    pub(super) fn parks(&self) -> bool {
+        !PLAIN && self.distributor.parks()
     }
 
     /// Tells whoever looks on.

@@ -34,7 +34,7 @@ impl Pool {
     }
 }
 
-impl Floor<'_> {
+impl<const PLAIN: bool> Floor<'_, PLAIN> {
     /// Gives a contact to its pool, if that takes it.
     pub(super) fn bot_takes(&mut self, slot: u32, now: u64) -> bool {
         let contact = &self.contacts[slot as usize];

@@ -98,13 +98,13 @@ impl Setup {
         stops_ms: impl Iterator<Item = u64>,
         goes_on: &dyn Fn() -> bool,
     ) -> Option<(Vec<Vec<Stopped>>, Vec<CampaignOutcome>)> {
-        let mut floor = Floor::new(self, seed, number, false, tallies, None);
+        let mut floor = Floor::<false>::new(self, self.distributor(), seed, number, false, tallies, None);
         for (id, agent) in floor.agents.iter_mut().enumerate() {
             agent.seat = Some(floor.distributor.sign_in(SeatId(id as u64 + 1), &self.groups[usize::from(agent.group)].profile));
         }
         floor.diallers.iter_mut().zip(pacers).for_each(|(dialler, pacer)| dialler.pacer.clone_from(pacer));
         let mut now = 0;
-        let mut advance = |floor: &mut Floor<'_>, until: u64| {
+        let mut advance = |floor: &mut Floor<'_, false>, until: u64| {
             while now < until {
                 now = until.min(now + SLICE_MS);
                 goes_on().then(|| floor.play_until(now))?;
@@ -135,7 +135,7 @@ fn count_signed_in_as_ready(policy: &mut WholePolicy) {
     }
 }
 
-impl Floor<'_> {
+impl Floor<'_, false> {
     fn place_open(&mut self, Resumed { demand, at_ms, agent }: Resumed, lasts_ms: f64) {
         let (slot, number) = (self.contacts.len() as u32, self.next_number);
         self.next_number += 1;

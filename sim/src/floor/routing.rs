@@ -11,7 +11,7 @@ use tidegate_model::{SeatId, Timestamp};
 /// The entity whose stream of fates draws preferred agents. No demand has this number.
 pub(super) const PREFERENCES: usize = super::peak::OFFERS + 1;
 
-impl Floor<'_> {
+impl<const PLAIN: bool> Floor<'_, PLAIN> {
     /// Draws a contact's preferred agents, none of them twice.
     pub(super) fn draw_preferred(&mut self, demand: usize, contact: u64) -> Vec<(SeatId, u8)> {
         let mut drawn: Vec<(SeatId, u8)> = Vec::new();
@@ -35,7 +35,7 @@ impl Floor<'_> {
         let at = now.saturating_add(accept.as_ref().map_or(0, |accept| whole_ms(accept.sample(&mut self.reaction))));
         self.distributor.offer(choice, Timestamp(now));
         self.tell(Happened::Offers { at_ms: now, contact: choice.contact.0, agent });
-        if self.parks {
+        if self.parks() {
             self.share(agent, now);
         }
         self.agents[agent as usize].held += 1;

@@ -5,7 +5,7 @@
 
 use super::dialler::{CampaignOutcome, CampaignSetup};
 use super::outcome::Replication;
-use super::play::{Floor, Happened};
+use super::play::Happened;
 use super::roster::Roster;
 use crate::compat::ReleasedParts;
 use crate::kernel::sample::{SampleError, Uniform, normal_quantile};
@@ -347,7 +347,7 @@ impl Setup {
         antithetic: bool,
         tallies: &mut [Tally],
     ) -> (Replication, Vec<CampaignOutcome>) {
-        Floor::new(self, seed, number, antithetic, tallies, None).run()
+        self.play(seed, number, antithetic, tallies, None)
     }
 
     /// As [`Self::replicate`], and tells an observer what happens as it does.
@@ -358,7 +358,7 @@ impl Setup {
         tallies: &mut [Tally],
         observer: &mut dyn FnMut(Happened),
     ) -> Replication {
-        Floor::new(self, seed, number, false, tallies, Some(observer)).run().0
+        self.play(seed, number, false, tallies, Some(observer)).0
     }
 }
 
@@ -370,7 +370,7 @@ pub fn replicate<'s>(
     tallies: &'s mut [Tally],
     observer: Option<&'s mut dyn FnMut(Happened)>,
 ) -> (Replication, Vec<CampaignOutcome>) {
-    Floor::new(setup, seed, number, false, tallies, observer).run()
+    setup.play(seed, number, false, tallies, observer)
 }
 
 /// Most tickets of a replication's market.

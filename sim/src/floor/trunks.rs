@@ -11,7 +11,7 @@ use tidegate_model::record::Exit;
 
 const BLOCKED: Exit = Exit::Refused(ReasonName::of("all trunks busy"));
 
-impl Floor<'_> {
+impl<const PLAIN: bool> Floor<'_, PLAIN> {
     /// An arriving call takes a line if its channel has trunks. Returns `false` if it was blocked.
     #[inline]
     pub(super) fn takes_trunk(&mut self, slot: u32, now: u64) -> bool {
@@ -30,7 +30,8 @@ impl Floor<'_> {
     #[inline]
     pub(super) fn frees_trunk(&mut self, slot: u32) {
         let contact = &mut self.contacts[slot as usize];
-        if std::mem::take(&mut contact.has_trunk)
+        if !PLAIN
+            && std::mem::take(&mut contact.has_trunk)
             && let Some(channel) = self.setup.demands[usize::from(contact.came_as)].trunks
         {
             self.free_trunks[channel] += 1;

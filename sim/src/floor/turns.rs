@@ -57,7 +57,7 @@ impl Conversations {
     }
 }
 
-impl Floor<'_> {
+impl<const PLAIN: bool> Floor<'_, PLAIN> {
     /// Draws all later turns of a contact as it comes, so that every policy meets the same conversations.
     pub(super) fn draw_turns(&mut self, slot: u32, now: u64) {
         let contact = &mut self.contacts[slot as usize];
@@ -101,7 +101,7 @@ impl Floor<'_> {
         agent.rests(&mut self.areas[usize::from(agent.group)], now);
         agent.beside.retain(|other| *other != slot);
         // Where contacts are parked, the agent's pace is settled after their search.
-        if !self.parks {
+        if !self.parks() {
             self.share(id, now);
         }
         self.frees_units(id, number, self.setup.demands[usize::from(demand)].weight, now);

@@ -17,16 +17,26 @@ pub fn step(wait_ms: u64) -> usize {
     ((octave as usize * 8) + (wait_ms >> octave) as usize).min(STEPS - 1)
 }
 
+#[inline(always)]
+fn count(counts: &mut Vec<u64>, step: usize) {
+    if let Some(count) = counts.get_mut(step) {
+        *count += 1;
+    } else {
+        std::hint::cold_path();
+        counts.resize(step, 0);
+        counts.push(1);
+    }
+}
+
 impl WaitCounts {
     /// Counts a wait.
-    #[inline]
+    #[inline(always)]
     pub fn record(&mut self, wait_ms: u64, served: bool) {
         let step = step(wait_ms);
-        for counts in self.0.iter_mut().take(1 + usize::from(served)) {
-            if counts.len() <= step {
-                counts.resize(step + 1, 0);
-            }
-            counts[step] += 1;
+        let [all, of_served] = &mut self.0;
+        count(all, step);
+        if served {
+            count(of_served, step);
         }
     }
 

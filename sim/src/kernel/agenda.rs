@@ -9,8 +9,9 @@
 //! It knows neither what a kind means nor how many entries are live. [`super::Calendar`] owns its events and cancels by handle;
 //! this one is for the tight loop (`--bench kernel` has both, beside a calendar queue).
 
-use super::heap::{Heap, Key};
+use super::heap::Key;
 use super::later::Later;
+use super::wheel::Wheel;
 use tidegate_model::Timestamp;
 
 /// Names one entry, so that its owner can tell it from one that was left over.
@@ -48,7 +49,7 @@ const ORDINARY: u64 = SEQUENCE_MAX / 2;
 /// See the module.
 #[derive(Clone, Debug)]
 pub struct Agenda {
-    heap: Heap,
+    wheel: Wheel,
     later: Later,
     next: u64,
 }
@@ -62,12 +63,13 @@ impl Default for Agenda {
 impl Agenda {
     /// An empty agenda.
     pub fn new() -> Self {
-        Self { heap: Heap::new(), later: Later::default(), next: 1 }
+        Self { wheel: Wheel::new(), later: Later::new(), next: 1 }
     }
 
     /// Entries, left-over ones included.
+    #[inline]
     pub fn len(&self) -> usize {
-        self.heap.len() + self.later.len()
+        self.wheel.len() + self.later.len()
     }
 
     /// Whether no entry is left.
@@ -80,14 +82,14 @@ impl Agenda {
         self.next - 1
     }
 
-    /// Schedules. O(log₄ n), amortised O(1) for times that grow.
+    /// Schedules. O(1) for near times that are not crowded, else O(log₄ n).
     ///
     /// # Panics
     /// Past 2³⁹ entries in the agenda's life, or a time of 2⁴⁸ ms.
     #[inline]
     pub fn schedule(&mut self, at: Timestamp, kind: u8, place: u32) -> EntryId {
         let (id, key) = self.key(at, ORDINARY, kind, place);
-        self.heap.push(key);
+        self.wheel.push(key);
         id
     }
 
@@ -112,33 +114,38 @@ impl Agenda {
     /// As [`Self::schedule`], but before all other entries of its millisecond.
     pub(crate) fn schedule_first(&mut self, at: Timestamp, kind: u8, place: u32) -> EntryId {
         let (id, key) = self.key(at, 0, kind, place);
-        self.heap.push(key);
+        self.wheel.push(key);
         id
     }
 
     /// Whether the next entry is a deadline.
     #[inline]
     pub(crate) fn is_deadline_next(&self) -> bool {
-        self.heap.top().is_some_and(|key| entry(key).id.0 < ORDINARY)
+        self.wheel.top().is_some_and(|key| entry(key).id.0 < ORDINARY)
     }
 
     #[inline(always)]
     fn put_later(&mut self, (id, key): (EntryId, Key), now: Timestamp, at: Timestamp) -> EntryId {
         if let Some(key) = self.later.put(key, at.0, now.0) {
-            self.heap.push(key);
+            self.push_refused(key);
         }
         id
     }
 
+    #[inline(never)]
+    fn push_refused(&mut self, key: Key) {
+        self.wheel.push(key);
+    }
+
     /// Brings up what was scheduled for later and may be next, if it comes by `until`, but for what does not count any more.
-    #[inline]
+    #[inline(always)]
     pub fn settle(&mut self, until: Timestamp, counts: impl Fn(&Entry) -> bool) {
-        while self.later.opens_at() <= until.0.min(self.next_time().map_or(u64::MAX - 1, |at| at.0)) {
-            self.later.open(&mut self.heap, |key| counts(&entry(key)));
+        while self.later.opens_at() <= until.0.min(self.next_ms()) && self.later.len() > 0 {
+            self.later.open(&mut self.wheel, |key| counts(&entry(key)));
         }
     }
 
-    #[inline]
+    #[inline(always)]
     fn key(&mut self, at: Timestamp, rank: u64, kind: u8, place: u32) -> (EntryId, Key) {
         assert!(self.next < ORDINARY && at.0 < AT_MAX, "the agenda is out of numbers");
         let id = EntryId(rank | self.next);
@@ -150,27 +157,38 @@ impl Agenda {
     /// The time of the next entry, left over or not.
     #[inline]
     pub fn next_time(&self) -> Option<Timestamp> {
-        self.heap.top().map(|key| Timestamp((key.0 >> AT_SHIFT) as u64))
+        Some(Timestamp(self.next_ms())).filter(|at| at.0 != u64::MAX)
+    }
+
+    /// The same in milliseconds; `u64::MAX` for none.
+    #[inline]
+    pub(crate) fn next_ms(&self) -> u64 {
+        self.wheel.next_ms()
     }
 
     /// Hands out the next entry.
-    #[inline]
+    #[inline(always)]
     pub fn pop(&mut self) -> Option<Entry> {
-        let top = self.heap.top()?;
-        self.heap.remove_top();
-        Some(entry(top))
+        self.wheel.pop().map(entry)
     }
 
     /// Keeps the entries that `keep` says. The order of the kept ones does not change. O(n log n).
     pub fn retain(&mut self, keep: impl Fn(&Entry) -> bool) {
-        self.heap.rebuild(|key| keep(&entry(key)));
+        self.wheel.retain(|key| keep(&entry(key)));
         self.later.retain(|key| keep(&entry(key)));
     }
 }
 
+/// The time of an entry's key.
+#[inline]
+pub(super) fn at_ms(key: Key) -> u64 {
+    (key.0 >> AT_SHIFT) as u64
+}
+
+#[inline]
 fn entry(key: Key) -> Entry {
     Entry {
-        at: Timestamp((key.0 >> AT_SHIFT) as u64),
+        at: Timestamp(at_ms(key)),
         id: EntryId((key.0 >> (PLACE_BITS + KIND_BITS)) as u64 & (SEQUENCE_MAX - 1)),
         kind: (key.0 >> PLACE_BITS) as u8,
         place: key.0 as u32,
@@ -213,6 +231,33 @@ mod tests {
             let (one, other) = step(&mut agenda, &mut plain, u64::MAX);
             prop_assert_eq!(one, other);
             prop_assert!(agenda.is_empty() && plain.is_empty());
+        }
+
+        /// Times are crowded, far ahead or in the past, the wheel turns many times, and entries are shed on the way.
+        #[test]
+        fn it_is_a_sorted_set_while_time_passes(
+            moves in prop::collection::vec((prop_oneof![0_u64..200, 0_u64..3_000_000, 1_048_400_u64..1_048_800], 0_u8..16), 1..600),
+        ) {
+            let mut agenda = Agenda::new();
+            let mut set = std::collections::BTreeSet::new();
+            let mut now = 0_u64;
+            for (ahead, action) in moves {
+                let at = Timestamp((now + ahead).saturating_sub(100));
+                let id = if action == 0 { agenda.schedule_first(at, 0, 0) } else { agenda.schedule(at, 0, 0) };
+                set.insert((at, id.0));
+                if action == 1 {
+                    agenda.retain(|entry| entry.id.0 % 5 > 0);
+                    set.retain(|(_, id)| id % 5 > 0);
+                }
+                for _ in 11..action {
+                    prop_assert_eq!(agenda.next_time(), set.first().map(|(at, _)| *at));
+                    prop_assert_eq!(agenda.is_deadline_next(), set.first().is_some_and(|(_, id)| *id < ORDINARY));
+                    let first = set.pop_first();
+                    prop_assert_eq!(agenda.pop().map(|entry| (entry.at, entry.id.0)), first);
+                    now = first.map_or(now, |(at, _)| at.0);
+                }
+                prop_assert_eq!(agenda.len(), set.len());
+            }
         }
 
         /// Against a sorted list: by time, then by order of scheduling, and nothing of an entry is lost.

@@ -12,6 +12,7 @@ mod later;
 mod mrg32k3a;
 pub mod sample;
 mod streams;
+mod wheel;
 
 pub use agenda::{Agenda, Entry, EntryId};
 pub use calendar::{Calendar, CalendarCounts, Due, Handle};

@@ -98,14 +98,14 @@ impl Mrg32k3a {
     }
 
     /// The next number, strictly between 0 and 1, on a grid of about 2⁻³².
-    #[inline]
+    #[inline(always)]
     pub fn next_u01(&mut self) -> f64 {
         let p1 = (A12 * self.first[1] + A13N * (M1 - self.first[0])) % M1;
         self.first = [self.first[1], self.first[2], p1];
         let p2 = (A21 * self.second[2] + A23N * (M2 - self.second[0])) % M2;
         self.second = [self.second[1], self.second[2], p2];
         let z = if p1 > p2 { p1 - p2 } else { p1 + M1 - p2 };
-        z as f64 * NORM
+        f64::from(z as u32) * NORM
     }
 
     /// The next number with about 53 bits, from two draws (the published package's “increased precision”).

@@ -125,11 +125,11 @@ impl Distribution {
     #[inline]
     pub fn sample(&self, stream: &mut impl Uniform) -> f64 {
         match &self.0 {
-            Kind::Exponential { mean } => mean * standard_exponential(stream.next_u01()),
+            Kind::Exponential { mean } => mean * stream.next_exponential(),
             Kind::Normal { mean, deviation } => mean + deviation * normal_quantile(stream.next_u01()),
             Kind::LogNormal { mu, sigma } => libm::exp(mu + sigma * normal_quantile(stream.next_u01())),
             Kind::Gamma { shape, scale } => scale * standard_gamma(*shape, stream),
-            Kind::Weibull { shape, scale } => scale * libm::pow(standard_exponential(stream.next_u01()), 1.0 / shape),
+            Kind::Weibull { shape, scale } => scale * libm::pow(stream.next_exponential(), 1.0 / shape),
             Kind::Empirical { sorted } => sorted[pick(stream.next_u01(), sorted.len())],
         }
     }

@@ -81,8 +81,8 @@ impl Uniform for Stream {
     }
 }
 
-/// Numbers that a [`Batched`] stream makes at a time.
-const BATCH: usize = 16;
+/// Numbers that a [`Batched`] stream makes at a time: a multiple of three.
+const BATCH: usize = 24;
 
 /// The numbers of a [`Stream`], one for one, made by the batch.
 ///
@@ -108,8 +108,9 @@ impl Batched {
     /// The place of the next number.
     #[inline]
     fn advance(&mut self) -> usize {
-        if self.next == BATCH {
+        if self.next >= BATCH {
             self.fill();
+            self.next = 0;
         }
         self.next += 1;
         self.next - 1
@@ -117,10 +118,16 @@ impl Batched {
 
     #[inline(never)]
     fn fill(&mut self) {
-        for number in &mut self.numbers {
-            *number = self.stream.next_u01();
+        // Three steps replace the generator's state, so an unrolled loop moves none of it.
+        let mut generator = self.stream.generator;
+        for three in self.numbers.as_chunks_mut().0 {
+            *three = [generator.next_u01(), generator.next_u01(), generator.next_u01()];
         }
-        (self.next, self.has_exponentials) = (0, false);
+        self.stream.generator = generator;
+        if self.stream.mirrored {
+            self.numbers.iter_mut().for_each(|number| *number = 1.0 - *number);
+        }
+        self.has_exponentials = false;
     }
 
     #[inline(never)]

@@ -5,6 +5,7 @@
 //! are. A stream holds one moment ahead and nothing else: memory does not grow with the day.
 
 use super::busyness::BusyDay;
+use super::sampler::floor_ms;
 use crate::kernel::sample::Uniform;
 use crate::kernel::{Batched, Stream};
 use crate::scenario::Arrivals;
@@ -107,7 +108,7 @@ impl ArrivalStream {
             let room = rate * (end - self.at_ms);
             if ahead < room {
                 self.at_ms += ahead / rate;
-                return Some(self.at_ms as u64);
+                return Some(floor_ms(self.at_ms));
             }
             ahead -= room;
             self.at_ms = end;

@@ -126,7 +126,18 @@ impl Kind {
 /// To whole milliseconds, to the nearest; the largest number for what is for ever.
 #[inline]
 pub fn whole_ms(ms: f64) -> u64 {
-    (ms + 0.5) as u64
+    floor_ms(ms + 0.5)
+}
+
+/// `ms as u64`. A conversion to 32 bits takes a third of the instructions.
+#[inline]
+pub(super) fn floor_ms(ms: f64) -> u64 {
+    if ms < f64::from(u32::MAX) {
+        u64::from(ms as u32)
+    } else {
+        std::hint::cold_path();
+        ms as u64
+    }
 }
 
 #[cfg(test)]

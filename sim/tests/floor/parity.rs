@@ -450,6 +450,19 @@ fn every_decision_is_the_tenants() {
     assert_eq!(differences, 0, "of {decisions} decisions");
 }
 
+/// Without agents who step away, the simulator assigns contacts directly.
+#[test]
+fn direct_assignments_are_the_tenants() {
+    let plain = SCENARIO.replace("steps_away =", "#").replace("\"3h\"", "\"1h\"");
+    let heavy = plain.replace("class = \"gold\"", "class = \"gold\"\nweight = 2");
+    for scenario in [plain, heavy] {
+        let (setup, policy) = setup_of(POLICY, &scenario);
+        let (differences, decisions) = compare(&setup, &policy);
+        assert!(decisions > 500, "only {decisions} decisions were compared");
+        assert_eq!(differences, 0, "of {decisions} decisions");
+    }
+}
+
 #[test]
 fn contacts_are_parked_alike() {
     let (setup, policy) = setup_of(MIXED, &format!("{SCENARIO}{LETTERS}"));

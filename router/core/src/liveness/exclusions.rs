@@ -175,6 +175,13 @@ impl Exclusions {
     /// The ticket leaves the market.
     #[inline]
     pub(crate) fn forget(&mut self, ticket: TicketSlot) {
+        if !self.by_ticket.is_empty() {
+            self.remove(ticket);
+        }
+    }
+
+    #[inline(never)]
+    fn remove(&mut self, ticket: TicketSlot) {
         let Some(of) = self.by_ticket.remove(&ticket.0) else { return };
         if let Some(seat) = of.alternative {
             self.by_alternative.remove(&(seat, ticket.0));

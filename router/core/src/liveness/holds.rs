@@ -55,6 +55,11 @@ impl Holds {
     }
 
     #[inline]
+    pub(crate) fn is_empty(&self) -> bool {
+        self.by_seat.is_empty()
+    }
+
+    #[inline]
     pub(crate) fn is_holding(&self, seat: SeatSlot) -> bool {
         self.by_seat.contains_key(&seat.0)
     }

@@ -213,7 +213,7 @@ impl Peak {
     /// A contact enters a queue that has `length` others.
     #[inline]
     pub(crate) fn enters(&mut self, queue: QueueName, length: u32, now: Timestamp) {
-        if length == 0 {
+        if length == 0 && !self.paces.is_empty() {
             self.paces.entry(queue).and_modify(|pace| *pace = Pace { since: now, offers: 0 });
         }
     }

@@ -126,6 +126,7 @@ impl QueuePlan {
         self.asynchronous.map(|settings| settings.workflow).unwrap_or_default()
     }
 
+    #[inline(always)]
     pub(crate) fn is_open(&self, policy: &Policy, at: Timestamp) -> bool {
         self.hours.is_none_or(|hours| policy.hours[usize::from(hours)].is_open(at.shifted(self.clock_offset_ms)))
     }
@@ -292,6 +293,7 @@ impl Plan {
 
     /// Where a request enters that asks for `queue`: there, or in its overflow, or nowhere, with the reason. `length` says how
     /// many wait in a queue. O(queues) at most: overflow has no circle.
+    #[inline(always)]
     pub(crate) fn door(&self, mut queue: u16, at: Timestamp, length: impl Fn(u16) -> u32) -> Result<u16, ReasonName> {
         loop {
             let q = &self.queues[usize::from(queue)];

@@ -32,6 +32,7 @@ pub(crate) struct Wait {
 }
 
 impl Wait {
+    #[inline(always)]
     fn gives_up_at(&self, queue: &QueuePlan) -> Timestamp {
         if self.is_called_back || self.is_woken {
             return Timestamp::NEVER;
@@ -120,6 +121,7 @@ pub(crate) fn lane_specs(queue: &QueuePlan, class: ClassPlan, weight: u16, extra
 
 /// Step `from`, or the first one behind it that is not passed over; the one before it when a queue that would lend its agents
 /// cannot spare them now: the contact stays there for another of that step's spans.
+#[inline(always)]
 pub(crate) fn step_from(
     steps: &[StepPlan],
     lanes: &[[u16; 2]],
@@ -143,6 +145,7 @@ pub(crate) fn oldest_wait<'a>(market: &Market, lanes: impl Iterator<Item = &'a [
 }
 
 /// When something of this wait changes by itself; [`Timestamp::NEVER`] for never.
+#[inline(always)]
 pub(crate) fn deadline(queue: &QueuePlan, wait: &Wait) -> Timestamp {
     let after = |span: Option<Millis>| span.map_or(Timestamp::NEVER, |s| queue.after(wait.requested_at, s));
     let overdue = if wait.overdue { Timestamp::NEVER } else { after(queue.overdue_after).min(wait.last_call) };

@@ -36,6 +36,7 @@ pub(crate) fn first_applicable(steps: &[StepPlan], from: u8, preferred: &[(SeatI
     from + steps.iter().skip(usize::from(from)).take_while(|step| lacks_agents(step, preferred)).count() as u8
 }
 
+#[inline]
 fn lacks_agents(step: &StepPlan, preferred: &[(SeatId, u8)]) -> bool {
     step.routing.preferred_score.is_some_and(|min| preferred.iter().all(|(_, score)| *score < min))
 }
