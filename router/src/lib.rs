@@ -133,6 +133,7 @@ pub mod internal {
     pub use tidegate_cluster::internal::{Written, read_document_as_leader, relay_writes, write_document_as_leader};
     pub use tidegate_node::internal::{NodeBuilder, ReadRights, Reader, can_reserve_conversations, grow_tenant, watch_desk};
     pub use tidegate_node::internal::{commit, is_any_blocked, set_commit};
+    pub use tidegate_node::internal::{count_called, waiting_turn};
     pub use tidegate_node::internal::{create_tenant_in, has_contact, recall_statistics, report_sent_to, set_admission_share};
     pub use tidegate_store::internal::{Bucket, Tenancy, attach_bucket, blobs_to_offload, bucket_backlog};
     pub use tidegate_store::internal::{Opened, open_record, record_key, seal_in_conversation, seal_record};

@@ -67,6 +67,18 @@ pub mod internal {
         cells.of(tenant).live().has_contact(tenant, conversation)
     }
 
+    pub use crate::admission::waiting_line::Turn;
+
+    /// How far an inbox's waiting line has come, if it has one.
+    pub fn waiting_turn(admission: &crate::admission::Admission, tenant: TenantId, account: AccountId) -> Option<Turn> {
+        admission.turn(tenant, account)
+    }
+
+    /// Counts an attempt of a visitor whose turn has come. These attempts set the line's pace.
+    pub fn count_called(admission: &crate::admission::Admission, tenant: TenantId, account: AccountId) {
+        admission.count_called(tenant, account);
+    }
+
     /// Gives a tenant a weight and priority accounts. Without a weight it is never refused, unless it was listed at the start.
     pub fn set_admission_share(
         admission: &crate::admission::Admission,

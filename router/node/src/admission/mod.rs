@@ -10,10 +10,9 @@ mod limiter;
 #[cfg(test)]
 mod model;
 mod probe;
-mod waiting_line;
+pub(crate) mod waiting_line;
 
 pub use limiter::TenantCounts;
-pub use waiting_line::Turn;
 
 use limiter::Limiter;
 use parking_lot::{Mutex, RwLock};
@@ -25,7 +24,7 @@ use std::time::{Duration, Instant};
 use tidegate_cell::gauge::Gauges;
 use tidegate_model::{AccountId, Millis, TenantId};
 use tokio::runtime::Handle;
-use waiting_line::WaitingLines;
+use waiting_line::{Turn, WaitingLines};
 
 /// The time between two probes of the runtime.
 const PROBE_EVERY: Duration = Duration::from_millis(25);
@@ -172,8 +171,8 @@ impl Admission {
         self.limiter.lock().reserve(tenant, self.has_priority(tenant, account))
     }
 
-    /// How far an inbox's waiting line has come, if it has one. A priority account never has.
-    pub fn turn(&self, tenant: TenantId, account: AccountId) -> Option<Turn> {
+    /// A priority account never has a waiting line.
+    pub(crate) fn turn(&self, tenant: TenantId, account: AccountId) -> Option<Turn> {
         if self.has_priority(tenant, account) {
             return None;
         }
@@ -181,8 +180,7 @@ impl Admission {
         self.lines.lock().turn((tenant, account), pressure)
     }
 
-    /// Counts an attempt of a visitor whose turn has come. These attempts set the line's pace.
-    pub fn count_called(&self, tenant: TenantId, account: AccountId) {
+    pub(crate) fn count_called(&self, tenant: TenantId, account: AccountId) {
         self.lines.lock().count_attempt((tenant, account));
     }
 

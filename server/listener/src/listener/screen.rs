@@ -26,7 +26,7 @@ use tidegate_channels::internal::{Inboxes, derive_accept_key, percent_decode_str
 use tidegate_channels::problem::Problem;
 use tidegate_model::{ConversationId, Millis};
 use tidegate_router::admission::Admission;
-use tidegate_router::internal::has_contact;
+use tidegate_router::internal::{count_called, has_contact, waiting_turn};
 use tidegate_router::node::Cells;
 
 /// A longer request takes the usual way.
@@ -132,7 +132,7 @@ impl Screen {
     fn waiting_line(&self, request: &Request) -> Option<Response> {
         let query = request.uri().query().filter(|_| request.uri().path() == WAITING_LINE && request.method() == Method::GET)?;
         let (tenant, account) = self.inboxes.account(&unescape(query.strip_prefix("inbox=")?)?)?;
-        let turn = self.admission.turn(tenant, account)?;
+        let turn = waiting_turn(&self.admission, tenant, account)?;
         let now = SystemTime::now().duration_since(UNIX_EPOCH).ok()?;
         let [now_ms, turn_ms, head_start_ms] = [now, now.saturating_sub(turn.delay), turn.head_start].map(|time| time.as_millis());
         let body = format!(r#"{{"line":{{"now_ms":{now_ms},"turn_ms":{turn_ms},"head_start_ms":{head_start_ms}}}}}"#);
@@ -148,7 +148,7 @@ impl Screen {
         if let Some((inbox, _)) = target.strip_suffix(CALLED).and_then(socket_query)
             && let Some((tenant, account)) = self.inboxes.account(&inbox)
         {
-            self.admission.count_called(tenant, account);
+            count_called(&self.admission, tenant, account);
         }
     }
 
