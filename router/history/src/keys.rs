@@ -16,7 +16,7 @@ const COLUMNS: &str = "conversation, account, began_ms, ended_ms, ticket_due_ms,
 
 impl Key {
     /// A subquery of the contacts that have one of these SQL values, with `id` and [`COLUMNS`]. It needs an alias.
-    pub fn contacts(self, dialect: Dialect, values: &[impl AsRef<str>]) -> String {
+    pub(crate) fn contacts(self, dialect: Dialect, values: &[impl AsRef<str>]) -> String {
         if dialect == Dialect::Postgres {
             return format!("(SELECT id, {COLUMNS} FROM contact WHERE tenant = ?1 AND {})", self.condition(dialect, values));
         }
@@ -33,7 +33,7 @@ impl Key {
     }
 
     /// The same as a condition on `contact`. It is slower.
-    pub fn condition(self, dialect: Dialect, values: &[impl AsRef<str>]) -> String {
+    pub(crate) fn condition(self, dialect: Dialect, values: &[impl AsRef<str>]) -> String {
         let list = values.iter().map(AsRef::as_ref).collect::<Vec<_>>().join(", ");
         match (dialect, self) {
             (Dialect::Sqlite, _) => format!("id IN (SELECT id FROM {})", self.contacts(dialect, values)),

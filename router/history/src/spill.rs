@@ -28,26 +28,26 @@ pub(crate) struct Part {
 }
 
 impl Spill {
-    pub fn new(dir: PathBuf) -> Self {
+    pub(crate) fn new(dir: PathBuf) -> Self {
         Self { dir, parts: VecDeque::new() }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.parts.is_empty()
     }
 
     /// The entry after which the first part begins.
-    pub fn after(&self) -> Option<Seq> {
+    pub(crate) fn after(&self) -> Option<Seq> {
         self.parts.front().map(|part| part.after)
     }
 
     /// Whether no entry is missing between the parts and `queue`.
-    pub fn leads_to(&self, queue: &Queue) -> bool {
+    pub(crate) fn leads_to(&self, queue: &Queue) -> bool {
         self.parts.back().is_none_or(|part| part.last == queue.after)
     }
 
     /// Empties `queue` into a file, without waiting for the disk. It does nothing while the part before is still being written.
-    pub fn push(&mut self, queue: &mut Queue) {
+    pub(crate) fn push(&mut self, queue: &mut Queue) {
         let is_writing = self.parts.back().is_some_and(|part| part.file.as_ref().is_ok_and(|thread| !thread.is_finished()));
         if is_writing || self.parts.len() == PARTS_MAX || !self.leads_to(queue) {
             return;
@@ -64,18 +64,18 @@ impl Spill {
         self.parts.push_back(Part { after, last, last_at, file });
     }
 
-    pub fn pop(&mut self) -> Option<Part> {
+    pub(crate) fn pop(&mut self) -> Option<Part> {
         self.parts.pop_front()
     }
 
-    pub fn take_all(&mut self) -> VecDeque<Part> {
+    pub(crate) fn take_all(&mut self) -> VecDeque<Part> {
         std::mem::take(&mut self.parts)
     }
 }
 
 impl Part {
     /// Its entries. If the disk has failed, the queue begins after them, so they are read from the log.
-    pub fn read(self) -> Queue {
+    pub(crate) fn read(self) -> Queue {
         let read = self.file.and_then(|thread| {
             let mut file = thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
             let mut bytes = Vec::new();
@@ -92,7 +92,7 @@ impl Part {
 
 #[cfg(test)]
 impl Spill {
-    pub fn is_written(&self) -> bool {
+    pub(crate) fn is_written(&self) -> bool {
         self.parts.iter().flat_map(|part| &part.file).all(JoinHandle::is_finished)
     }
 }

@@ -102,7 +102,7 @@ pub(crate) fn judged_as(duration: Millis) -> Option<Millis> {
 }
 
 impl Ending {
-    pub fn automation(&self) -> Automation {
+    pub(crate) fn automation(&self) -> Automation {
         AUTOMATIONS.get(self.automation).copied().unwrap_or(Automation::None)
     }
 
@@ -132,7 +132,7 @@ impl Ending {
 
 impl Sum {
     /// One contact, unless no report counts it. An AI agent's time is no handle time.
-    pub fn read(row: &dyn Row, hours: &OpeningHours, is_for_ai: bool) -> Option<Self> {
+    pub(crate) fn read(row: &dyn Row, hours: &OpeningHours, is_for_ai: bool) -> Option<Self> {
         let queue = QueueName(row.int(7));
         let ended = row.time(3);
         let has_rest = row.optional(25).is_some();
@@ -160,14 +160,14 @@ impl Sum {
     }
 
     /// Forgets what tells kinds apart and changes no count.
-    pub fn coarsen(&mut self) {
+    pub(crate) fn coarsen(&mut self) {
         if let Stage::Ended(ending) = &mut self.kind.stage {
             ending.again_after = ending.again_after.and_then(judged_as);
         }
     }
 
     /// Adds contacts of the same kind.
-    pub fn add(&mut self, other: Self) {
+    pub(crate) fn add(&mut self, other: Self) {
         let around = |[first, last]: [Timestamp; 2], other: [Timestamp; 2]| [first.min(other[0]), last.max(other[1])];
         self.began = around(self.began, other.began);
         self.ended = around(self.ended, other.ended);

@@ -14,14 +14,14 @@ pub(crate) struct IdleApply(Mutex<Option<Box<Apply>>>);
 
 impl IdleApply {
     /// Lends the state during `sleep`. Returns `None` after a panic of the borrower, which may have left a batch half decided.
-    pub fn lend(&self, apply: Box<Apply>, sleep: impl FnOnce()) -> Option<Box<Apply>> {
+    pub(crate) fn lend(&self, apply: Box<Apply>, sleep: impl FnOnce()) -> Option<Box<Apply>> {
         *self.0.lock().ok()? = Some(apply);
         sleep();
         self.0.lock().ok()?.take()
     }
 
     /// Decides a batch on the calling thread, or returns it for the ring. Only the ring's producer may call this.
-    pub fn offer(&self, batch: Committed) -> Option<Committed> {
+    pub(crate) fn offer(&self, batch: Committed) -> Option<Committed> {
         let Ok(mut lent) = self.0.try_lock() else { return Some(batch) };
         let Some(apply) = lent.as_mut().filter(|apply| apply.takes_directly(&batch)) else { return Some(batch) };
         apply.step(Step::Batch(batch));

@@ -59,7 +59,7 @@ pub(super) struct WaitingLines(BTreeMap<(TenantId, AccountId), Line>);
 
 impl WaitingLines {
     /// A line forms when a visitor asks for it while the tenant has refusals.
-    pub fn turn(&mut self, inbox: (TenantId, AccountId), pressure: Option<Pressure>) -> Option<Turn> {
+    pub(crate) fn turn(&mut self, inbox: (TenantId, AccountId), pressure: Option<Pressure>) -> Option<Turn> {
         if let Some(pressure) = pressure.filter(|pressure| pressure.is_over) {
             let aim = SURPLUS * pressure.capacity;
             let delay_s = HEAD_START_S * (pressure.demand / aim).max(1.0).ln();
@@ -69,14 +69,14 @@ impl WaitingLines {
         Some(Turn { delay: Duration::from_secs_f64(line.delay_s), head_start: Duration::from_secs_f64(HEAD_START_S) })
     }
 
-    pub fn count_attempt(&mut self, inbox: (TenantId, AccountId)) {
+    pub(crate) fn count_attempt(&mut self, inbox: (TenantId, AccountId)) {
         if let Some(line) = self.0.get_mut(&inbox) {
             line.attempts += 1.0 / ATTEMPTS_S;
         }
     }
 
     /// A line ends when nobody has to wait and the refusals have stopped.
-    pub fn tick(&mut self, elapsed: Duration, pressure_of: impl Fn(TenantId) -> Option<Pressure>) {
+    pub(crate) fn tick(&mut self, elapsed: Duration, pressure_of: impl Fn(TenantId) -> Option<Pressure>) {
         // Nobody is called during a pause of the host.
         let seconds = elapsed.as_secs_f64().min(ATTEMPTS_S / 2.0);
         self.0.retain(|(tenant, _), line| {
