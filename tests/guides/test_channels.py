@@ -252,14 +252,16 @@ def test_email(reader, provider):
     assert "CLIENT_ID" in requested("refresh-token")
 
     replace(reader.home / "team/policy.toml", '["ai"]', '["ai", "english"]')
-    reader.append("policy.toml", reader.take("[[queue]]"))
+    reader.append("policy.toml", '[[queue]]\nname = "returns"\nasync = true\nstep = [{ name = "people", who = "not ai" }]\n')
     replace(configuration, 'name = "Lin"', 'name = "Lin"\nskills = { english = 5 }')
     replace(configuration, "networks = []", 'networks = ["127.0.0.1"]')
     reader.append("tidegate.toml", reader.take("tenant.email.route"))
     reader.sh("tidegate config check tidegate.toml; kill -HUP $PID")
     eventually(lambda: node.api("GET", "resources/email/support")["settings"]["route"])
 
-    reader.run("email/sales")
+    sales = {"address": "sales@shop.example", "password_file": "password"}
+    sales |= {"imap": {"server": "imaps://imap.shop.example"}, "send": {"server": "smtp://smtp.shop.example"}}
+    node.api("PUT", "resources/email/sales", {"settings": sales, "secrets": {"password": "PASSWORD"}})
     node.passes_test("email/sales")
     node.api("PUT", "resources/email/help", reader.take("help@shop.example"))
     link = dict(parse_qsl(urlsplit(node.api("POST", "resources/email/help/authorize", {})["url"]).query))
@@ -315,7 +317,7 @@ def test_email_threads(reader):
 
     write_mail("wei@example.com", "Still waiting")
     second = node.accept()["conversation"]
-    body = reader.take("into").replace("OTHER_CONVERSATION", first)
+    body = json.dumps({"into": first})
     reader.sh(f'curl 127.0.0.1:8080/v1/desk/threads/{second}/merge -H "$AUTH" --json {shlex.quote(body)}')
     assert second in reader.sh(f'curl 127.0.0.1:8080/v1/desk/threads/{first} -H "$AUTH"')
 
@@ -411,7 +413,8 @@ def test_own_profile(reader, provider):
     node.answer("柜门打不开")
     assert "13800138000" in requested(ANSWER)
 
-    node.api("PUT", "resources/channel/bot", reader.take("telegram"))
+    bot = {"profile": "telegram", "secret_files": {"secret_token": "callback", "bot_token": "bot"}}
+    node.api("PUT", "resources/channel/bot", {"settings": bot, "secrets": {"callback": "SECRET-TOKEN", "bot": "BOT-TOKEN"}})
     node.passes_test("channel/bot")
     requested("/botBOT-TOKEN/")
 
@@ -440,7 +443,8 @@ def start_simulator(reader, host, name, options):
 def test_wechat(reader):
     node = serve(reader, reader.take("serve --wechat-sim"))
     chat_through_simulator(node, int(re.search(r":(\d+)/\?who=", node.printed)[1]))
-    reader.run("--load")
+    callback_url = "http://127.0.0.1:8080/v1/callbacks/wechat"
+    reader.sh(f"tidegate wechat-sim --callback {callback_url} --duplicates 5 --reorder 1 --load 10x5@100 --json")
     assert len(node.api("GET", "contacts")["contacts"]) == 1 + 10
     node.stop()
 
@@ -455,7 +459,9 @@ def test_wechat(reader):
 
     replace(reader.home / "team/tidegate.toml", table, "")
     node = serve(reader)
-    node.api("PUT", "resources/wechat/service", reader.take("settings").replace("ENCODING-AES-KEY", WECHAT_KEY))
+    settings = {"app_id": "wx1234567890abcdef", "app_secret_file": "secret", "callback_keys_file": "keys"}
+    secrets = {"secret": "APP-SECRET", "keys": f"TOKEN {WECHAT_KEY}"}
+    node.api("PUT", "resources/wechat/service", {"settings": settings, "secrets": secrets})
     node.passes_test("wechat/service")
     node.stop()
 
@@ -481,7 +487,9 @@ def test_widget(reader):
     mailbox += 'smtp.listen = "127.0.0.1:2525"\nsend.directory = "sent"\n'
     install(reader, mailbox + reader.take("[[tenant.inbox]]") + reader.take("mailbox ="))
     node = serve(reader)
-    node.api("PUT", "resources/inbox/store", reader.take("Corner Store"))
+    store = {"origins": ["https://store.example"], "face": {"display": {"en": "Corner Store"}}}
+    store["identity_key_files"] = {"k1": "site"}
+    node.api("PUT", "resources/inbox/store", {"settings": store, "secrets": {"site": "A SECRET OF YOUR SITE, 32 BYTES OR MORE"}})
     assert "Corner Store" in str(http("GET", "/v1/web/inbox?inbox=store", headers={"origin": "https://store.example"}))
     assert http("GET", "/v1/web/inbox?inbox=shop")["email_replies"]
 
