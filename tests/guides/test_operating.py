@@ -244,10 +244,20 @@ def test_configuration(reader):
 
 
 @pytest.mark.page("operating/troubleshooting")
-def test_troubleshooting(reader):
-    machine(reader, PACKAGE + "systemctl start tidegate")
-    printed = reader.run()
+def test_troubleshooting(reader, mock):
+    batches = []
+    mock(lambda request, body: batches.append((request.path, request.headers["x-key"], body)) or b"", port=4318)
+    machine(reader, PACKAGE + "echo 'x-key: secret' | install -m 0640 -g tidegate /dev/stdin collector.headers")
+    reader.append("tidegate.toml", reader.take("[traces]"))
+    reader.sh("systemctl start tidegate")
+    printed = reader.run("journalctl")
     assert all(f'"{key}"' in printed for key in ["version", "accounts", "clock_offset_ms"]), printed
+    # Sampling depends only on the contact's number.
+    for _ in range(20):
+        api(reader, "web/begin", {"client_msg_id": "1"}, api(reader, "web/sessions", {"inbox": "shop"})["token"])
+    reader.sh("systemctl stop tidegate")
+    assert {batch[:2] for batch in batches} == {("/v1/traces", "secret")}
+    assert b"tidegate.contact" in batches[0][2]
 
 
 @pytest.mark.page("operating/backup")
@@ -370,21 +380,6 @@ def test_roles(reader, mock):
     serve(reader)
     redirect = reader.sh("curl -w '%{redirect_url}' $NODE/v1/auth/oidc/start")
     assert discovery["authorization_endpoint"] in redirect and "chat.shop.example%2Fv1%2Fauth%2Foidc%2Fcallback" in redirect
-
-
-@pytest.mark.page("operating/traces")
-def test_traces(reader, mock):
-    batches = []
-    mock(lambda request, body: batches.append((request.path, request.headers["x-key"], body)) or b"", port=4318)
-    machine(reader, "tidegate init .; echo 'x-key: secret' >collector.headers")
-    reader.append("tidegate.toml", reader.take())
-    serve(reader)
-    # Sampling depends only on the contact's number.
-    for _ in range(20):
-        api(reader, "web/begin", {"client_msg_id": "1"}, api(reader, "web/sessions", {"inbox": "support"})["token"])
-    reader.sh("stop_all")
-    assert {batch[:2] for batch in batches} == {("/v1/traces", "secret")}
-    assert b"tidegate.contact" in batches[0][2]
 
 
 @pytest.mark.page("operating/storage")
