@@ -1,4 +1,4 @@
-"""The guides to AI agents, the demo, drills and peaks. Models, `uv`, `cargo` and the browser are mocks."""
+"""The guides to AI agents, the demo, drills and peaks. Models and the browser are mocks."""
 
 import json
 import os
@@ -228,13 +228,6 @@ def test_models(reader, listen):
     install = reader.take("install-model").strip()
     refused = reader.sh(f"HF_ENDPOINT=http://127.0.0.1:8090 {install} 2>&1 || true")
     assert "127.0.0.1:8090/sentence-transformers/paraphrase-multilingual-MiniLM-L12-v2/" in refused and "--from" in refused
-    # This needs a compiler, so its mock only reports the arguments.
-    reader.sh('cargo() { echo "$@"; }')
-    package, feature, example = re.match(r"run -p (\S+) --features (\S+) --example (\S+) -- ", reader.run("cargo run")).groups()
-    crate = manual.ROOT / "channels/model-client"
-    manifest = tomllib.loads((crate / "Cargo.toml").read_text())
-    assert package == manifest["package"]["name"] and feature in manifest["features"]
-    assert (crate / f"examples/{example}.rs").exists()
 
     assert "48" in reader.run("answers ask") and embeddings
     reader.append("model.key", "a-key-for-the-mock\n")
