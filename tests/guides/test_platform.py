@@ -225,10 +225,9 @@ def test_conversations(reader):
     _, claim = accept_chat(reader, "inbox")
     command(reader, "snooze", claim=claim, for_ms=3_600_000)
     [row] = get(reader, "seats/1/conversations?list=mine")["conversations"]
-    shown, real = json.loads(reader.take("snoozed")), row["assignment"]
-    for assignment in shown, real:
-        assert assignment.pop("until_ms") - assignment.pop("unanswered_since_ms") >= 3_600_000
-    assert real == shown
+    assignment = row["assignment"]
+    assert (assignment["status"], assignment["assignee"], assignment["answer_owed"]) == ("snoozed", "1", True)
+    assert assignment["until_ms"] - assignment["unanswered_since_ms"] >= 3_600_000
 
 
 @pytest.mark.nightly
@@ -281,8 +280,8 @@ def test_api(reader):
     assert list(reader.home.glob("*/*/models/seat_command_accept.py"))
     assert "SeatCommandAccept:" in (reader.home / "tidegate.ts").read_text()
     reader.follow("start/platform", "TOKEN=")
-    real = send(reader, "agents/9", "PUT", name="new", skills={"sale": 5})
-    assert json.loads(reader.take("warnings")).items() <= real.items()
+    [warning] = send(reader, "agents/9", "PUT", name="new", skills={"sale": 5})["warnings"]
+    assert (warning["code"], warning["field"]) == ("unknown-skill", "/skills/sale")
 
 
 @pytest.mark.nightly
