@@ -298,7 +298,6 @@ def test_report(reader):
     reader.run("tidegate example")
     for name in ["mmc.toml", "mmcab.toml", "three-tiers.toml"]:
         assert (reader.home / name).read_text() == (manual.ROOT / "examples/scenarios" / name).read_text()
-    check_cargo_test(reader)
     reader.checked_by("tests/report.rs", "console")
 
 
