@@ -619,9 +619,5 @@ def test_pacing(reader, centre):
     assert until(lambda: (centre.api("campaigns/1").get("live") or {}).get("idle"))["reason"] == "no_agents"
     occupancy = re.search(r"occupancy while it runs +([\d.]+)", reader.run("pacing.toml"))[1]
     assert float(occupancy) == pytest.approx(83.3, abs=0.1)
-
-
-@pytest.mark.page(f"{OUTBOUND}forecast")
-def test_scenario(reader):
-    assert "reminders (outbound campaign)" in reader.run()
+    assert "reminders (outbound campaign)" in reader.run("example reminders")
     assert "reminders" in (reader.home / "reminders.html").read_text()
