@@ -178,11 +178,13 @@ class Run(ExitStack):
             time.sleep(0.05)
         return f"127.0.0.1:{port}"
 
-    def start_load(self, nginx: bool = False, agents: bool = True) -> None:
+    def start_load(self, nginx: bool = False, agents: bool = True) -> list[str]:
+        """Returns the addresses that the load goes to."""
         addresses = [self.start_nginx()] if nginx else self.edges or self.addresses
         self.load = self.spawn(LOAD_CORE, TARGET / "release/load", *addresses)
         if agents:
             self.do("agents", tokens=self.agents)
+        return addresses
 
     def do(self, action: str, **fields: object) -> Json:
         """One command of the generator: see contacts/src/load/main.rs. `generator` is the busy share of its core, with nginx."""
@@ -275,23 +277,28 @@ def cost(options: argparse.Namespace) -> None:
     table(["Until the history has caught up", *loads], rows)
 
 
+def measure_capacity(options: argparse.Namespace, nodes: int, fields: Json) -> float:
+    """Contacts a second, without admission control: too strict a limit would lower the capacity and so raise the goodput."""
+    with Run() as run:
+        run.start_nodes(options.binary, nodes, NO_REFUSALS)
+        run.start_load(nginx="widget" in fields)
+        run.do("saturate", customers=96, **fields | {"seconds": 2})
+        run.limit_nodes(options.quota)
+        # A cluster's batches grow with the customers that it serves at a time, and so does its capacity.
+        seconds: float = min(options.seconds, 15)
+        counts = [96, CUSTOMERS_AT_CAPACITY]
+        reports = (checked(run.do("saturate", customers=count, **fields | {"seconds": seconds})) for count in counts)
+        served: int = max(report["served_in_time"] for report in reports)
+        return served / seconds
+
+
 def surge(options: argparse.Namespace) -> None:
     patterns: dict[str, Json] = {"new visitors": {}, "half returning": {"returning": 0.5}, "the widget behind nginx": WIDGET}
     rows = []
     for nodes in options.nodes:
         for name, pattern in patterns.items():
             fields = {"seconds": options.seconds, "hello": options.hello, **pattern}
-            # Without admission control, or too strict a limit would lower the capacity and so raise the goodput.
-            with Run() as run:
-                run.start_nodes(options.binary, nodes, NO_REFUSALS)
-                run.start_load(nginx=pattern is WIDGET)
-                run.do("saturate", customers=96, **fields | {"seconds": 2})
-                run.limit_nodes(options.quota)
-                # A cluster's batches grow with the customers that it serves at a time, and so does its capacity.
-                seconds = min(options.seconds, 15)
-                counts = [96, CUSTOMERS_AT_CAPACITY]
-                reports = (checked(run.do("saturate", customers=count, **fields | {"seconds": seconds})) for count in counts)
-                capacity = max(report["served_in_time"] for report in reports) / seconds
+            capacity = measure_capacity(options, nodes, fields)
             with Run() as run:
                 run.start_nodes(options.binary, nodes)
                 run.start_load(nginx=pattern is WIDGET)
