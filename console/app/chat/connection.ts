@@ -10,7 +10,7 @@ import { isReply, lastOf, stageOf } from "./contact";
 import { type Frame, listen, post } from "./fallback";
 import { proposeVisitor } from "./identity";
 import type { Body, CommandType } from "./outbox";
-import { credentials, failureOf, forgetToken, hasFreshToken, maySkipLine, openSession, session, socketQuery, takeSession, web } from "./session";
+import { credentials, failureOf, forgetToken, hasFreshToken, maySkipLine, openSession, rememberStage, session, socketQuery, takeSession, web } from "./session";
 import { moveToRegion, site, tellSite } from "./site";
 import { face, isPutOff, items, nameAgent, newest, outbox, position, stage, typist } from "./state";
 import { checkTurn } from "./waiting-line";
@@ -184,6 +184,7 @@ function receive(item: Item): void {
   if (item.n <= newest.peek()) return;
   items.value = [...items.peek(), item];
   outbox.receive(item);
+  rememberStage(stage.peek());
   if (isReply(item) || item.kind === "ended") typist.value = undefined;
   // After a reload, the position may arrive before the items that led to it.
   const isAfterPosition = item.at > (position.peek()?.at ?? 0);

@@ -2,7 +2,7 @@
 
 import { anonymous, ApiError, client, type Schemas } from "../api/client";
 import type { HelloFailure } from "../lib/link";
-import { stageOf } from "./contact";
+import { type Stage, stageOf } from "./contact";
 import { adoptAnonymousChat, anonymousSaved, choose, forgetProposals, others, proposedVisitor, proposeVisitor } from "./identity";
 import { inbox, site } from "./site";
 import { conversation, items, newest, saved } from "./state";
@@ -54,12 +54,18 @@ export function socketQuery(): URLSearchParams {
   return new URLSearchParams({ inbox, ...(resume && { resume }) });
 }
 
+/** Lets the next page know whether there is a contact to go back to. */
+export function rememberStage(stage: Stage): void {
+  saved.set("ended", stage === "ended" ? "yes" : null);
+}
+
 /** Whether the customer is admitted, or may have an open contact. */
 export function maySkipLine(): boolean {
   if (hasFreshToken() || !["none", "ended"].includes(stageOf(items.peek()))) return true;
   if (!site.peek().visitor.identity && !socketQuery().has("resume")) return false;
-  if (refusals && performance.now() - refusedAt > LOOK_AFTER_MS) refusals = 0;
-  return !refusals;
+  if (performance.now() - refusedAt <= LOOK_AFTER_MS) return !refusals && !saved.get("ended");
+  refusals = 0;
+  return true;
 }
 
 /** What a refused session means for the connection. */

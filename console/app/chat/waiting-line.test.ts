@@ -45,3 +45,16 @@ test("a returning visitor asks the node first, and again after a minute in line"
   now.mockReturnValue(62_000);
   expect(page.maySkipLine()).toBe(true);
 });
+
+test("a visitor who saw their last contact end joins the line, and asks the node after a minute", async () => {
+  const now = vi.spyOn(performance, "now").mockReturnValue(1_000);
+  const page = await openPage();
+  page.saved.set("visitor", "known");
+  page.rememberStage("ended");
+  expect((await openPage()).maySkipLine()).toBe(false);
+  page.rememberStage("waiting");
+  expect((await openPage()).maySkipLine()).toBe(true);
+  page.rememberStage("ended");
+  now.mockReturnValue(62_000);
+  expect(page.maySkipLine()).toBe(true);
+});

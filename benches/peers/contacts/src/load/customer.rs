@@ -92,8 +92,6 @@ pub(crate) struct Customer {
     loads_files: bool,
     /// In the inbox's waiting line.
     place_ms: Option<f64>,
-    /// A returning visitor asks the node once before joining that line.
-    was_refused: bool,
     /// The browser's kept-alive connection.
     http: Option<Connection>,
 }
@@ -182,7 +180,7 @@ impl Customer {
         let retries_until = Instant::now() + Duration::from_secs_f64(pattern.retry_s);
         let inbox = Rc::clone(inbox);
         let loads_files = pattern.widget;
-        Self { inbox, address, pattern, known, retries_until, loads_files, place_ms: None, was_refused: false, http: None }
+        Self { inbox, address, pattern, known, retries_until, loads_files, place_ms: None, http: None }
     }
 
     pub(crate) fn skip_files(&mut self) {
@@ -255,7 +253,8 @@ impl Customer {
     }
 
     async fn connect(&mut self) -> Step<Page> {
-        let minds_line = self.pattern.widget && self.pattern.hello && (self.known.is_none() || self.was_refused);
+        // A returning visitor has seen their last contact end, so they wait like a new one.
+        let minds_line = self.pattern.widget && self.pattern.hello;
         let called = if minds_line && self.check_turn().await? { "&called=1" } else { "" };
         let (inbox, mut session) = (self.inbox.name, String::new());
         let visitor = self.known.as_ref().map(|known| format!(r#""visitor":"{}""#, known.id));
@@ -302,10 +301,7 @@ impl Customer {
         let Page { mut socket, session } = loop {
             match self.connect().await {
                 Ok(page) => break page,
-                Err(stop) => {
-                    self.was_refused = true;
-                    self.wait_out(stop).await?;
-                }
+                Err(stop) => self.wait_out(stop).await?,
             }
         };
         let (has_lookups, is_held, token) = (self.pattern.widget && !self.pattern.hello, gate.is_some(), field(&session, "token"));
