@@ -503,6 +503,9 @@ pub enum Config {
         /// Print the schema of simulator scenarios instead.
         #[arg(long)]
         scenario: bool,
+        /// Print the schema of routing policies instead.
+        #[arg(long, conflicts_with = "scenario")]
+        policy: bool,
     },
     /// Print a commented example configuration.
     Example {

@@ -227,7 +227,7 @@ async fn among(conversations: u64, node: &NodeHandle, what: &str, going_on: impl
     let (rate, began, steal) = (variable("TIDEGATE_BENCH_RATE", 2_000), Instant::now(), Steal::from_now());
     let mut writers = JoinSet::new();
     let writing = async {
-        for n in 0.. {
+        for n in 0..=u64::MAX {
             let due = began + Duration::from_micros(n * 1_000_000 / rate);
             sleep_until(due).await;
             let node = node.clone();

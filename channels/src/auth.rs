@@ -11,11 +11,11 @@ use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use hmac::{Hmac, KeyInit, Mac};
 use jsonwebtoken::crypto::{CryptoProvider, JwtSigner, JwtVerifier, KeyUtils};
 use jsonwebtoken::errors::{Error, ErrorKind};
+use jsonwebtoken::signature::{self, Signer, Verifier};
 use jsonwebtoken::{Algorithm, AlgorithmFamily, DecodingKey, EncodingKey, Header, Validation};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sha2::Sha256;
-use signature::{Signer, Verifier};
 use std::borrow::Cow;
 use std::fmt;
 use std::sync::Arc;
@@ -107,8 +107,9 @@ struct Ready {
 }
 
 impl Ready {
-    fn new(kid: String, secret: &[u8]) -> Self {
-        Self { kid, signs: EncodingKey::from_secret(secret), checks: DecodingKey::from_secret(secret) }
+    /// None for an empty secret.
+    fn new(kid: String, secret: &[u8]) -> Option<Self> {
+        Some(Self { kid, signs: EncodingKey::from_secret(secret).ok()?, checks: DecodingKey::from_secret(secret).ok()? })
     }
 }
 
@@ -143,7 +144,7 @@ impl KeyRing {
             if secret.len() < SECRET_BYTES_MIN {
                 return Err(KeyError::Short { kid, bytes: secret.len() });
             }
-            ready.push(Ready::new(kid, &secret));
+            ready.extend(Ready::new(kid, &secret));
         }
         Ok(Self { keys: ready })
     }
@@ -275,7 +276,7 @@ impl TokenAuthority {
         let Some(secrets) = &self.secrets else { return Cow::Borrowed(&self.keys) };
         // All share one key id, because nodes of earlier releases know no other.
         let ready = |secret: &Vec<u8>| Ready::new(self.keys.keys[0].kid.clone(), secret);
-        Cow::Owned(KeyRing { keys: secrets().iter().map(ready).collect() })
+        Cow::Owned(KeyRing { keys: secrets().iter().filter_map(ready).collect() })
     }
 
     /// Desk tokens hold only for as long as `epoch` gives the number that it gave when they were issued.
@@ -476,7 +477,7 @@ impl Verifier<Vec<u8>> for Hs256 {
         let mut mac = self.0.clone();
         mac.update(message);
         // Constant time: `verify_slice` compares by `subtle`.
-        mac.verify_slice(tag).map_err(signature::Error::from_source)
+        mac.verify_slice(tag).map_err(|_| signature::Error::new())
     }
 }
 

@@ -166,7 +166,7 @@ pub fn frame(tenant: TenantId, item: &TranscriptItem, conversation: Option<Conve
         erased: item.is_erased(),
         unavailable: is_placeholder(item),
     };
-    let text = || Some(String::from_utf8_lossy(&item.body)).filter(|_| !item.is_erased());
+    let text = || (!item.is_erased()).then_some(String::from_utf8_lossy(&item.body));
     if let Item::FromSeat { seat } | Item::Assigned { seat } | Item::Whispered { seat } = item.item {
         frame.ai = names.was_ai(tenant, seat, item.at) && (conversation.is_some() || !matches!(item.item, Item::Whispered { .. }));
     }

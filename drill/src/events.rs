@@ -38,7 +38,7 @@ pub async fn follow(target: Target, ledger: Arc<Mutex<NodeLedger>>) -> Result<im
     }
     Ok(async move {
         let mut last = None;
-        for turn in 1.. {
+        for turn in 1..=usize::MAX {
             let mut bytes = Vec::new();
             while let Ok(body) = &mut stream
                 && let Ok(Some(Ok(frame))) = timeout(SILENCE_MAX, body.frame()).await

@@ -27,4 +27,10 @@ pub mod internal {
     /// the tenant's shard.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub struct Elsewhere(pub tidegate_model::TenantId);
+
+    /// The cryptography of every TLS connection.
+    #[expect(deprecated, reason = "ring has no post-quantum key exchange, but the other provider needs a second C build")]
+    pub fn tls_provider() -> std::sync::Arc<rustls::crypto::CryptoProvider> {
+        rustls::crypto::ring::default_provider().into()
+    }
 }

@@ -1,4 +1,4 @@
-"""Generates the manual's references of settings and commands from the binary's own schema and help.
+"""Generates the manual's references of settings, policies and commands from the binary's own schemas and help.
 
 To renew the pages: python3 tests/guides/reference.py target/debug/tidegate
 """
@@ -59,11 +59,11 @@ class Settings:
     def resolve(self, schema: Schema) -> Schema:
         """Follows references and drops null, which TOML lacks. The name of a definition becomes its `title`."""
         if "anyOf" in schema:
-            [present] = [option for option in schema["anyOf"] if option != {"type": "null"}]
-            return self.resolve(present)
+            present = [option for option in schema["anyOf"] if option != {"type": "null"}]
+            return self.resolve(present[0]) if len(present) == 1 else {"type": [option["type"] for option in present]}
         if "$ref" in schema:
             name = schema["$ref"].removeprefix("#/$defs/")
-            return {**self.root["$defs"][name], "title": name}
+            return {**self.resolve(self.root["$defs"][name]), "title": name}
         return schema
 
     def kind(self, schema: Schema, path: str, found: list[tuple[str, Schema]]) -> str:
@@ -117,14 +117,23 @@ class Settings:
             yield from self.sections(*child)
 
 
-def settings(binary: str) -> str:
-    root = json.loads(output(binary, "config", "schema"))
-    introduction = (
-        "These are the keys of `tidegate.toml`; see [configuration](../operating/configuration.md) for how to use the file.\n"
-        "Write a table as `[name]`, and each entry in a list of tables as `[[name]]`. "
+def keys_page(binary: str, title: str, command: str, introduction: str) -> str:
+    root = json.loads(output(binary, *command.split()))
+    introduction += (
+        "\nWrite a table as `[name]`, and each entry in a list of tables as `[[name]]`. "
         "A key without a default is empty or unset unless its meaning says otherwise."
     )
-    return page("Settings", "`tidegate config schema`", [introduction, *Settings(root).sections("", root)])
+    return page(title, f"`tidegate {command}`", [introduction, *Settings(root).sections("", root)])
+
+
+def settings(binary: str) -> str:
+    about = "These are the keys of `tidegate.toml`; see [configuration](../operating/configuration.md) for how to use the file."
+    return keys_page(binary, "Settings", "config schema", about)
+
+
+def policy(binary: str) -> str:
+    about = "These are the keys of a policy file; [routing policies](../guides/policy.md) has examples."
+    return keys_page(binary, "Policy keys", "config schema --policy", about)
 
 
 def entries(section: str) -> list[tuple[str, str]]:
@@ -169,7 +178,7 @@ def commands(binary: str) -> str:
     return page("Commands", "every command's `--help`", [introduction, *command_sections(binary, [])])
 
 
-PAGES = {"settings.md": settings, "commands.md": commands}
+PAGES = {"settings.md": settings, "policy.md": policy, "commands.md": commands}
 
 if __name__ == "__main__":
     if len(sys.argv) != 2:

@@ -68,7 +68,7 @@ pub fn frames_with(samples: &[i16], hertz: f32) -> Vec<bool> {
     let (sine, cosine): (Vec<_>, Vec<_>) =
         (0..160_u8).map(|at| (std::f32::consts::TAU * hertz * f32::from(at) / 8_000.0).sin_cos()).unzip();
     let dot = |frame: &[i16], wave: &[f32]| frame.iter().zip(wave).map(|(sample, wave)| f32::from(*sample) * wave).sum::<f32>();
-    samples.chunks_exact(160).map(|frame| dot(frame, &sine).hypot(dot(frame, &cosine)) / 80.0 > 600.0).collect()
+    samples.as_chunks::<160>().0.iter().map(|frame| dot(frame, &sine).hypot(dot(frame, &cosine)) / 80.0 > 600.0).collect()
 }
 
 /// Whoever can be asked what they have heard.

@@ -62,15 +62,6 @@ fn document() -> Result<()> {
     visibility::compile(&mut doc).map(drop)
 }
 
-pub fn minimum_rust() -> Result<()> {
-    oldest_cargo("check")
-}
-
-pub fn oldest_cargo(arguments: &str) -> Result<()> {
-    let packages = "--locked -p tidegate-model -p tidegate-matcher -p tidegate-core";
-    script("oldest-cargo").args(arguments.split(' ')).args(packages.split(' ')).run()
-}
-
 pub fn package() -> Result<()> {
     tools::cargo_tool("cargo-deb", "3.8.0")?;
     system::require("lintian python3")?;

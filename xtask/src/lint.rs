@@ -101,7 +101,7 @@ fn linters() -> Result<[Linter; 5]> {
     system::require("shellcheck")?;
     let python = tools::venv("python-linters", "ruff==0.17.8 mypy==2.5.0")?;
     let modules =
-        tools::npm("js-linters", "eslint@9.39.5 @eslint/js@9.39.5 globals@17.15.1 typescript@5.9.3 @types/node@20.19.43")?;
+        tools::npm("js-linters", "eslint@10.17.0 @eslint/js@10.0.1 globals@17.16.0 typescript@5.9.3 @types/node@26.6.13")?;
     let (ruff, mypy, types) = (python.join("ruff"), python.join("mypy"), modules.join("@types"));
     let tsc = modules.join(".bin/tsc");
     Ok([

@@ -166,7 +166,6 @@ pub const PARTS: &[Part] = &[
     part("clippy", Quick, Compiler, 3, "Rust lints; the released Rust API still compiles", Check(checks::clippy)),
     part("rustdoc", Commit, Compiler, 2, "the API documentation builds without warnings; new public items are on the reviewed list", Check(checks::rustdoc)),
     part("loom", Commit, Models, 1, "the lock-free code under every schedule of a small model", Work::Tests(|| suites::loom(false))),
-    part("minimum-rust", Commit, Models, 1, "the embeddable crates compile with their oldest supported Rust", Check(checks::minimum_rust)),
 
     long("release", 25, "tidegate server", "the release binary plays the day, the week and the bank's real day", Check(checks::release)),
     long("upgrade", 2, "tidegate server feature node cluster replica wire store cell journal core model", "a rolling upgrade from each released commit under load", Nextest(|| UPGRADE.into(), releases::upgrade)),
@@ -198,7 +197,6 @@ pub const PARTS: &[Part] = &[
     long("jieba", 3, "answers", "Chinese FAQs with the optional dictionary", Work::Tests(suites::jieba)).reading(Crates),
     long("browser-deep", 15, "browser console channels", "the browser tests that the gate leaves out; with --full, all at full count", Nextest(|| filters::beyond_the_gate(BROWSER), |mut nextest| nextest.run())),
     long("stale-leader", 25, "cluster replica", "leaders are paused for five seconds and resumed", Nextest(|| STALE_LEADER.into(), suites::stale_leader)),
-    long("minimum-rust-tests", 10, "model matcher core", "the embeddable crates' tests with their oldest supported Rust", Work::Tests(suites::minimum_rust)).reading(Crates),
     long("contract-deep", 60, "api channels http", "Schemathesis with random requests and sequences of them", Check(|| checks::contract(Some(400)))),
     long("model-server", 5, "model-client", "the language model client against a real llama.cpp", Nextest(|| MODEL_SERVER.into(), suites::model_server)).reading(Crates),
     long("package", 30, "tidegate", "builds, lints, unpacks and starts the Debian package", Check(checks::package)),

@@ -31,7 +31,7 @@ const PEERS: &[(&str, Install)] = &[
         constrained_venv("python-generator", "openapi-python-client jsonschema", ".ci/generator-constraints.txt")
     }),
     ("TIDEGATE_TS_GENERATOR", || {
-        npm("ts-generator", "openapi-typescript@7.13.0 openapi-fetch@0.17.0 typescript@5.9.3 @types/node@20.19.43")
+        npm("ts-generator", "openapi-typescript@7.13.0 openapi-fetch@0.17.0 typescript@5.9.3 @types/node@26.6.13")
     }),
 ];
 

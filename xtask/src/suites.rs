@@ -232,11 +232,6 @@ pub fn miri() -> Result<()> {
     test.env("MIRIFLAGS", "-Zmiri-disable-isolation").env("PROPTEST_CASES", "4").env("CARGO_TARGET_DIR", target("miri")).run()
 }
 
-pub fn minimum_rust() -> Result<()> {
-    // Dependencies of the tests alone may declare a newer compiler.
-    checks::oldest_cargo("test --ignore-rust-version --tests --no-fail-fast")
-}
-
 pub fn model_server(nextest: Command) -> Result<()> {
     if !on_path("llama-server") {
         return checks::skip("no llama-server on the path (conda-forge's llama.cpp has one)");

@@ -35,7 +35,6 @@ impl Columns {
         self.lowest(|mine, w| mine & !skills[w])
     }
 
-    #[expect(clippy::needless_range_loop, reason = "eight columns are read side by side: so the compiler makes vectors of it")]
     #[inline(always)]
     fn lowest(&self, lacks: impl Fn(u32, usize) -> u32) -> Option<usize> {
         let n = self.keys.len();

@@ -161,7 +161,7 @@ impl<'a> Chat<'a> {
     pub(crate) fn replies(&self) -> impl DoubleEndedIterator<Item = (SeatId, &TranscriptItem)> {
         self.items.iter().filter_map(|item| match item.item {
             Item::FromSeat { seat } | Item::FileFromSeat { seat } if !was_ai(self.host, self.grant.tenant, seat, item.at) => {
-                Some((seat, item)).filter(|_| !item.body.is_empty() && !item.is_erased())
+                (!item.body.is_empty() && !item.is_erased()).then_some((seat, item))
             }
             _ => None,
         })

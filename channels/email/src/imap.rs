@@ -203,7 +203,7 @@ fn tls(settings: &Settings) -> Result<Arc<rustls::ClientConfig>, String> {
     let Some(authorities) = settings.authorities()? else { return tidegate_http::tls::client(None) };
     let mut roots = rustls::RootCertStore::empty();
     roots.add_parsable_certificates(authorities);
-    let builder = rustls::ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into());
+    let builder = rustls::ClientConfig::builder_with_provider(tidegate_http::internal::tls_provider());
     let builder = builder.with_safe_default_protocol_versions().map_err(|error| error.to_string())?;
     Ok(Arc::new(builder.with_root_certificates(roots).with_no_client_auth()))
 }

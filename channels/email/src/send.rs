@@ -298,7 +298,7 @@ pub(crate) async fn send(State(desk): State<Desk>, Path(name): Path<String>, req
         claim = Some(own.ok_or_else(|| Problem::of("claim-gone", "this agent does not serve the conversation now"))?.claim);
         let answered = earlier(mailbox, if answers.n.is_some() { &named } else { thread }, answers).await?;
         let is_own = desk.mailbox_of(&agent, thread).await?.account == mailbox.account;
-        setting.earlier = Some(Some(answered).filter(|_| is_own).ok_or_else(unknown)?);
+        setting.earlier = Some(is_own.then_some(answered).ok_or_else(unknown)?);
         setting.customer = mailbox.customer(&thread.items).await.map_err(files)?;
     }
     let own = std::sync::Arc::clone(mailbox);

@@ -172,7 +172,7 @@ pub enum Existing {
 pub struct Listener {
     /// Address and port, such as `0.0.0.0:25`.
     pub listen: SocketAddr,
-    /// The name in the greeting; defaults to the domain of `address`.
+    /// The name in the greeting; defaults to the domain of a mailbox's `address`, or to `localhost` for the shared listener.
     pub hostname: Option<String>,
     /// The certificate chain for STARTTLS, as PEM. It is read for each connection, so a renewal needs no restart.
     pub certificate_file: Option<PathBuf>,

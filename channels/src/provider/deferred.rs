@@ -162,7 +162,7 @@ pub(super) async fn restore(sender: &Arc<Sender>) {
     let note = read.inspect_err(|error| tracing::warn!(account = name, ?error, "the list of waiting replies could not be read"));
     let note = note.ok().flatten().unwrap_or_default();
     let mut found = Vec::new();
-    for record in note.strip_prefix(&[NOTE_FORMAT]).unwrap_or_default().chunks_exact(RECORD_BYTES) {
+    for record in note.strip_prefix(&[NOTE_FORMAT]).unwrap_or_default().as_chunks::<RECORD_BYTES>().0 {
         let number = |bytes: &[u8]| bytes.iter().rev().fold(0, |number, byte| number << 8 | u128::from(*byte));
         let (conversation, effect) = (ConversationId(number(&record[..16])), EffectId(number(&record[16..24]) as u64));
         let (n, until_s) = (number(&record[24..28]) as u32, number(&record[28..]) as u64);

@@ -139,7 +139,7 @@ async fn a_half_open_connection_ends_though_signals_still_fit_into_its_buffers()
     let port = stand.port.clone();
     let conversation = visitor.conversation.clone();
     let rain = tokio::spawn(async move {
-        for round in 0.. {
+        for round in 0..=u32::MAX {
             port.stands(&conversation, Some(standing(round % 17 + 1)));
             SeatPort::typing(&port, TENANT, SEAT, id_of(&conversation));
             Ingress::typing(&port, TENANT, id_of(&conversation));

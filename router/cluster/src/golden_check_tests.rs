@@ -48,7 +48,7 @@ impl Encoding {
         match self {
             Self::Json => json,
             Self::Postcard => {
-                let bytes = postcard::to_allocvec(value).expect("postcard");
+                let bytes = postcard::to_vec(value).expect("postcard");
                 format!("{}\t{json}", data_encoding::HEXLOWER.encode(&bytes))
             }
         }

@@ -179,7 +179,7 @@ pub(super) fn read<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Refused> {
 /// Messages with bodies of bytes, which JSON would write as numbers.
 pub(super) fn packed(message: &impl Serialize) -> Vec<u8> {
     // Everything here has a length of its own.
-    postcard::to_allocvec(message).unwrap_or_default()
+    postcard::to_vec(message).unwrap_or_default()
 }
 
 pub(super) fn unpacked<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Refused> {

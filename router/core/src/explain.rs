@@ -403,14 +403,14 @@ impl Onlooker for Explainer {
             Found::Nobody { contact, .. } => contact,
         };
         if contact != self.story.contact {
-            if let Found::Pair { choice, .. } = found {
-                if let Some(overtaken) = tenant.overtaken(self.conversation, self.story.contact, choice) {
-                    self.story.overtaken_total += 1;
-                    if self.story.overtaken.len() == self.rows {
-                        self.story.overtaken.remove(0);
-                    }
-                    self.story.overtaken.push(overtaken);
+            if let Found::Pair { choice, .. } = found
+                && let Some(overtaken) = tenant.overtaken(self.conversation, self.story.contact, choice)
+            {
+                self.story.overtaken_total += 1;
+                if self.story.overtaken.len() == self.rows {
+                    self.story.overtaken.remove(0);
                 }
+                self.story.overtaken.push(overtaken);
             }
             return;
         }

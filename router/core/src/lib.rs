@@ -72,6 +72,8 @@ pub mod internal {
     pub use crate::pacer::{Calls as PacedCalls, Pacer};
     pub use crate::policy::desk::DeskMail;
     pub use crate::policy::levels::{AgentLevels, LEVEL_MAX, LevelledAgent};
+    #[cfg(feature = "schema")]
+    pub use crate::policy::text::policy_schema;
     pub use crate::policy::text::{desk_mail, parse_with_desk};
     pub use crate::tenant::ai_changes::ai_timelines;
     pub use crate::tenant::behaviours::{EndedContact, Progress, Unfinished, Walk};

@@ -24,7 +24,12 @@ pub const PAYLOAD_BYTES_MAX: usize = 256 * 1024;
 
 pub(crate) fn encode<T: Serialize>(version: u8, value: &T) -> Vec<u8> {
     // Serialising plain data into a growing vector has no failure but exhausted memory.
-    postcard::to_extend(value, alloc::vec![version]).unwrap_or_default()
+    appended(alloc::vec![version], value)
+}
+
+/// The bytes followed by the encoded value, or nothing if it cannot be encoded.
+pub(crate) fn appended(mut bytes: Vec<u8>, value: &impl Serialize) -> Vec<u8> {
+    postcard::to_extend(value, &mut bytes).map(|()| bytes).unwrap_or_default()
 }
 
 pub(crate) fn decode<T: DeserializeOwned>(version: u8, bytes: &[u8]) -> Option<T> {

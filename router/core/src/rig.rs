@@ -265,10 +265,11 @@ impl Rig {
     /// The next input: its time and its encoded, unstamped entry.
     #[expect(clippy::should_implement_trait, reason = "it never ends, so there is no Option to give")]
     pub fn next(&mut self) -> (Timestamp, Vec<u8>) {
-        if self.config.mischief == Mischief::Some && self.below(40) == 0 {
-            if let Some(entry) = self.nonsense() {
-                return (self.now(), entry);
-            }
+        if self.config.mischief == Mischief::Some
+            && self.below(40) == 0
+            && let Some(entry) = self.nonsense()
+        {
+            return (self.now(), entry);
         }
         loop {
             let Some(Reverse((at, _, act))) = self.due.pop() else {
@@ -426,7 +427,7 @@ impl Rig {
         let bot = self.below(4) == 0;
         let patience = self.about(60_000);
         self.at(patience, Act::Leave(conversation));
-        if customer % 16 == 0 {
+        if customer.is_multiple_of(16) {
             self.at(patience / 2, Act::CallBack(conversation));
         }
         if bot {

@@ -41,7 +41,7 @@ impl Writer<'_> {
 
 /// Appends a value in postcard's encoding, which cannot fail for plain data.
 pub(crate) fn append(out: &mut Vec<u8>, value: &impl Serialize) {
-    *out = postcard::to_extend(value, core::mem::take(out)).unwrap_or_default();
+    *out = crate::payload::appended(core::mem::take(out), value);
 }
 
 /// The sections that are still to be read.

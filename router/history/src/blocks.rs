@@ -115,7 +115,7 @@ fn sum_some(db: &mut Db, tenant: TenantId) -> Result<bool, Error> {
     let mut summed = Vec::new();
     let mut emptied = Vec::new();
     for (number, block) in numbers.iter().zip(blocks) {
-        match block.map(|block| postcard::to_allocvec(&block)).transpose().map_err(std::io::Error::other)? {
+        match block.map(|block| postcard::to_vec(&block)).transpose().map_err(std::io::Error::other)? {
             Some(bytes) => summed.push(params![tenant.0, *number, bytes.as_slice()]),
             None => emptied.push(params![tenant.0, *number]),
         }

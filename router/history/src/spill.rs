@@ -58,7 +58,7 @@ impl Spill {
         let file = thread::Builder::new().name("history-spill".into()).spawn(move || {
             std::fs::create_dir_all(&dir)?;
             let mut file = tempfile::tempfile_in(dir)?;
-            file.write_all(&postcard::to_allocvec(&queue).map_err(io::Error::other)?)?;
+            file.write_all(&postcard::to_vec(&queue).map_err(io::Error::other)?)?;
             Ok(file)
         });
         self.parts.push_back(Part { after, last, last_at, file });

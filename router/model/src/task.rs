@@ -139,12 +139,16 @@ impl<'a> PreferredAgents<'a> {
 
     /// `None` if the list is cut short or too long, or a score is too high.
     pub fn read(packed: &'a [u8]) -> Option<Self> {
-        let fits = packed.len() % Self::ROW_BYTES == 0 && packed.len() <= PREFERRED_AGENTS_MAX * Self::ROW_BYTES;
+        let fits = packed.len().is_multiple_of(Self::ROW_BYTES) && packed.len() <= PREFERRED_AGENTS_MAX * Self::ROW_BYTES;
         Some(Self(packed)).filter(|list| fits && list.iter().all(|(_, score)| score <= PREFERRED_SCORE_MAX))
     }
 
     /// Each agent with their score.
     pub fn iter(self) -> impl Iterator<Item = (SeatId, u8)> + 'a {
-        self.0.chunks_exact(Self::ROW_BYTES).filter_map(|row| Some((SeatId(u64::from_le_bytes(*row.first_chunk()?)), row[8])))
+        self.0
+            .as_chunks::<{ PreferredAgents::ROW_BYTES }>()
+            .0
+            .iter()
+            .filter_map(|row| Some((SeatId(u64::from_le_bytes(*row.first_chunk()?)), row[8])))
     }
 }

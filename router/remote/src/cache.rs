@@ -141,7 +141,7 @@ mod tests {
     const KEY: Key = (TenantId(1), ConversationId(1));
 
     fn items(numbers: RangeInclusive<u32>) -> Vec<TranscriptItem> {
-        numbers.map(|n| TranscriptItem { n, at: Timestamp(0), item: Item::FromCustomer, body: [b'x'].into() }).collect()
+        numbers.map(|n| TranscriptItem { n, at: Timestamp(0), item: Item::FromCustomer, body: (*b"x").into() }).collect()
     }
 
     #[tokio::test(start_paused = true)]

@@ -49,7 +49,7 @@ pub(crate) fn split(link: LinkHandle, runtime: &Handle) -> (Sender, Receiver) {
 impl Sender {
     /// Never waits. If the message cannot be sent, the link ends.
     pub(crate) fn send(&self, message: &impl Serialize) {
-        let Ok(bytes) = postcard::to_allocvec(message) else { return self.close() };
+        let Ok(bytes) = postcard::to_vec(message) else { return self.close() };
         let mut unsent = self.outbox.unsent.lock();
         if unsent.len() + bytes.len() > UNSENT_BYTES_MAX {
             unsent.clear();

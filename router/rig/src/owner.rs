@@ -365,9 +365,9 @@ fn encode(term: Term, number: u64, seen: &[Seen]) -> Vec<u8> {
 }
 
 fn decode(bytes: &[u8]) -> Option<(Term, u64, Vec<Seen>)> {
-    let words: Vec<u64> = bytes.chunks_exact(8).map(|word| u64::from_le_bytes(word.try_into().unwrap_or_default())).collect();
+    let words: Vec<u64> = bytes.as_chunks::<8>().0.iter().copied().map(u64::from_le_bytes).collect();
     let [term, number, seen @ ..] = &words[..] else { return None };
-    let seen = seen.chunks_exact(2).map(|pair| Seen { operation: pair[0], hash: pair[1] });
+    let seen = seen.as_chunks::<2>().0.iter().map(|pair| Seen { operation: pair[0], hash: pair[1] });
     Some((Term(*term), *number, seen.collect()))
 }
 

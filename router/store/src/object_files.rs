@@ -142,7 +142,7 @@ impl Shelf for ObjectFiles {
             if self.inner.read().deleted.contains(&object.name.tenant) {
                 continue;
             }
-            let bytes = postcard::to_allocvec(object).map_err(io::Error::other)?;
+            let bytes = postcard::to_vec(object).map_err(io::Error::other)?;
             notes::write(&*self.dir, &format!("{}-{}.note", object.name.tenant.0, object.name.of), &bytes)?;
             let _announcing = self.announcing.lock();
             // Only now: nobody is told of an object that is not durable.

@@ -50,7 +50,7 @@ impl Behaviour for Obedient {
             }
             Some(("panic", words)) => {
                 step.say(words)?;
-                let left = self.panics.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
+                let left = self.panics.try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
                 assert!(left.is_err(), "a planted panic");
             }
             _ => {}

@@ -230,5 +230,6 @@ fn parse_key(text: &str) -> Result<PrivateKeyDer<'static>, KeyError> {
 
 /// The one provider of cryptography, named where it is used: no process-wide default is looked for.
 pub(crate) fn provider() -> Arc<CryptoProvider> {
+    #[expect(deprecated, reason = "ring has no post-quantum key exchange, but the other provider needs a second C build")]
     Arc::new(rustls::crypto::ring::default_provider())
 }

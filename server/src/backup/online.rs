@@ -96,16 +96,14 @@ impl Online {
     pub(crate) async fn answer(&self, request: PartRequest) -> Option<Vec<u8>> {
         let staging = Arc::clone(&self.staging);
         let answer = match request {
-            PartRequest::Begin(number, holds, placements) => {
-                postcard::to_allocvec(&staging.begin(number, holds, placements).await?)
-            }
-            PartRequest::Status(number) => postcard::to_allocvec(&staging.find(number).map(|staged| staged.status())),
+            PartRequest::Begin(number, holds, placements) => postcard::to_vec(&staging.begin(number, holds, placements).await?),
+            PartRequest::Status(number) => postcard::to_vec(&staging.find(number).map(|staged| staged.status())),
             PartRequest::Read(number, offset) => {
                 let read = blocking(move || staging.find(number).map(|staged| staged.read(offset)).transpose()).await;
                 let read = read.inspect_err(|error| tracing::error!(%error, "a part of a backup cannot be read")).ok()?;
-                postcard::to_allocvec(&read.map(|bytes| bytes.map(ByteBuf::from)))
+                postcard::to_vec(&read.map(|bytes| bytes.map(ByteBuf::from)))
             }
-            PartRequest::Discard(number) => postcard::to_allocvec(&staging.discard(number).await),
+            PartRequest::Discard(number) => postcard::to_vec(&staging.discard(number).await),
         };
         answer.ok()
     }

@@ -5,10 +5,10 @@ use super::installation::Installation;
 use axum::http::Uri;
 use std::path::Path;
 use tidegate_http::tls;
+use tokio_rustls::rustls::RootCertStore;
 use tokio_rustls::rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use tokio_rustls::rustls::server::ParsedCertificate;
-use tokio_rustls::rustls::{RootCertStore, crypto};
 use x509_cert::Certificate;
 use x509_cert::der::Decode;
 
@@ -53,7 +53,8 @@ fn public(topic: &Topic, file: &Path, key: Option<&Path>, name: Option<String>) 
             "make sure that the certificate has the name that clients use",
         ),
     };
-    let (mut roots, algorithms) = (RootCertStore::empty(), crypto::ring::default_provider().signature_verification_algorithms);
+    let (mut roots, algorithms) =
+        (RootCertStore::empty(), tidegate_http::internal::tls_provider().signature_verification_algorithms);
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
     let trusted = match verify_server_cert_signed_by_trust_anchor(&own, &roots, &chain[1..], UnixTime::now(), algorithms.all) {
         Ok(()) => topic.ok("this machine trusts the chain"),
@@ -66,7 +67,7 @@ fn public(topic: &Topic, file: &Path, key: Option<&Path>, name: Option<String>) 
 }
 
 fn dates(topic: &Topic, certificate: &CertificateDer<'_>, renew: &str) -> Result<Finding, String> {
-    let validity = Certificate::from_der(certificate).map_err(|error| error.to_string())?.tbs_certificate.validity;
+    let validity = *Certificate::from_der(certificate).map_err(|error| error.to_string())?.tbs_certificate().validity();
     let (from, until, now_s) = (validity.not_before, validity.not_after, UnixTime::now().as_secs());
     if now_s < from.to_unix_duration().as_secs() {
         return Ok(topic.failed(format!("the certificate is not valid before {from}"), "correct the clock, or wait until then"));

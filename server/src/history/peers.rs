@@ -66,7 +66,7 @@ impl Service for Lender {
         Box::pin(async move {
             let ask = postcard::from_bytes(&request.body).map_err(|error| Refused::Invalid(error.to_string()))?;
             let answer = tokio::task::spawn_blocking(move || lending.answer(from, &ask)).await.map_err(|_| Refused::Closing)??;
-            postcard::to_allocvec(&answer).map_err(|error| Refused::Invalid(error.to_string()))
+            postcard::to_vec(&answer).map_err(|error| Refused::Invalid(error.to_string()))
         })
     }
 }
@@ -116,7 +116,7 @@ impl Lending {
 type Send<'a> = &'a dyn Fn(NodeId, Request) -> Option<Result<Vec<u8>, WireError>>;
 
 fn ask(send: Send<'_>, node: NodeId, ask: &Ask) -> Result<Answer, WireError> {
-    let request = Request { service: ServiceId::History, cell: CellId::NONE, body: postcard::to_allocvec(ask).unwrap_or_default() };
+    let request = Request { service: ServiceId::History, cell: CellId::NONE, body: postcard::to_vec(ask).unwrap_or_default() };
     postcard::from_bytes(&send(node, request).ok_or(WireError::Closed)??).map_err(|_| WireError::Lost)
 }
 
@@ -168,13 +168,13 @@ mod tests {
 
     #[test]
     fn the_messages_keep_their_bytes() {
-        let asked = [Ask::Cursor(CellId(2)), Ask::Begin, Ask::Piece(300)].map(|ask| postcard::to_allocvec(&ask).expect("written"));
+        let asked = [Ask::Cursor(CellId(2)), Ask::Begin, Ask::Piece(300)].map(|ask| postcard::to_vec(&ask).expect("written"));
         assert_eq!(asked, [vec![0, 2], vec![1], vec![2, 0xac, 2]]);
         let mut cursor = Cursor::default();
         (cursor.seq, cursor.at, cursor.since) = (Seq(5), Timestamp(6), Timestamp(7));
         let answers = [Answer::Cursor(Some(cursor)), Answer::Wait, Answer::Piece(vec![9], 4)];
         assert_eq!(
-            answers.map(|answer| postcard::to_allocvec(&answer).expect("written")),
+            answers.map(|answer| postcard::to_vec(&answer).expect("written")),
             [vec![0, 1, 5, 6, 7], vec![1], vec![2, 1, 9, 4]]
         );
     }

@@ -96,11 +96,11 @@ struct Sender<'a> {
 
 impl Sender<'_> {
     fn piece(&self, piece: &Piece) -> anyhow::Result<()> {
-        let bytes = postcard::to_allocvec(piece)?;
+        let bytes = postcard::to_vec(piece)?;
         for (offset, chunk) in (0..).step_by(CHUNK_BYTES).zip(bytes.chunks(CHUNK_BYTES)) {
             let is_last = offset + chunk.len() == bytes.len();
             let mut message = Message::Chunk { cell: self.cell, offset, bytes: ByteBuf::from(chunk), is_last };
-            while (self.send)(&postcard::to_allocvec(&message)?)?.pending {
+            while (self.send)(&postcard::to_vec(&message)?)?.pending {
                 message = Message::Wait { cell: self.cell };
             }
         }
@@ -185,7 +185,7 @@ pub fn restore_tenant(dir: &Path, tenant: TenantId, data_ms: u64, send: SendRest
     let from = crate::shards::stored_shard(&documents);
     let moves = machine.moves().len();
     let begin = Message::Begin { limits: tidegate_core::internal::limits(&machine), version: machine.version(), moves };
-    let target = send(&postcard::to_allocvec(&begin)?)?;
+    let target = send(&postcard::to_vec(&begin)?)?;
     ensure!(target.shard != from.0, "the backup is of the tenant's present shard: restore that shard from it");
     let homes = data_dir::all(dir).into_iter().map(|cell| data_dir::of(dir, cell)).collect();
     let sender = Sender { send, cell: CellId(target.cell), tenant, homes };

@@ -76,7 +76,7 @@ pub(super) enum Read {
 type EventPage = (EventNo, Vec<Event>, Option<(EventNo, EventNo)>);
 
 pub(super) fn encode(message: &impl Serialize) -> Option<Vec<u8>> {
-    postcard::to_allocvec(message).ok()
+    postcard::to_vec(message).ok()
 }
 
 /// The body of a request about a backup.

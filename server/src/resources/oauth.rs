@@ -162,7 +162,7 @@ impl Keys {
 
     /// The state and its verifier.
     fn seal(&self, begun: &Begun) -> Option<(String, String)> {
-        let (nonce, mut text): (Nonce, _) = (*random().ok()?.first_chunk()?, postcard::to_allocvec(begun).ok()?);
+        let (nonce, mut text): (Nonce, _) = (*random().ok()?.first_chunk()?, postcard::to_vec(begun).ok()?);
         let tag = self.state.lock(nonce, &[], &mut text);
         Some((BASE64URL_NOPAD.encode(&[&nonce[..], &tag, &text].concat()), self.verifier(nonce)))
     }

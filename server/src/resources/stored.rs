@@ -168,7 +168,7 @@ impl Vault {
     /// The result opens only for this tenant and `purpose`.
     fn seal(&self, tenant: TenantId, purpose: &str, contents: &Contents) -> anyhow::Result<String> {
         let plain: Vec<_> = contents.iter().map(|(name, bytes)| (name, serde_bytes::Bytes::new(bytes))).collect();
-        let (mut text, entropy) = (postcard::to_allocvec(&plain)?, random()?);
+        let (mut text, entropy) = (postcard::to_vec(&plain)?, random()?);
         let nonce: [u8; NONCE] = std::array::from_fn(|at| entropy[at]);
         let tag = self.0.lock(nonce, format!("{} {purpose}", tenant.0).as_bytes(), &mut text);
         Ok(BASE64.encode(&[&nonce[..], &tag, &text].concat()))

@@ -17,7 +17,7 @@ fn check<T: Serialize + DeserializeOwned>(recorded: &str) {
         let [name, hex, meaning] = line.split('\t').collect::<Vec<_>>()[..] else { panic!("not three columns: {line}") };
         let message: T = postcard::from_bytes(&HEXLOWER.decode(hex.as_bytes()).expect(name)).expect(name);
         assert_eq!(serde_json::to_string(&message).expect(name), meaning);
-        assert_eq!(HEXLOWER.encode(&postcard::to_allocvec(&message).expect(name)), hex, "{name}");
+        assert_eq!(HEXLOWER.encode(&postcard::to_vec(&message).expect(name)), hex, "{name}");
     }
     check_variants::<T>(recorded);
 }

@@ -42,7 +42,7 @@ impl Service for Answers {
         Box::pin(async move {
             let question = postcard::from_bytes(&request.body).map_err(|error| Refused::Invalid(error.to_string()))?;
             let answer = shards.ok_or(Refused::Closing)?.answer(from, question).await?;
-            postcard::to_allocvec(&answer).map_err(|error| Refused::Invalid(error.to_string()))
+            postcard::to_vec(&answer).map_err(|error| Refused::Invalid(error.to_string()))
         })
     }
 }
@@ -50,7 +50,7 @@ impl Service for Answers {
 impl Shards {
     /// None if the node does not answer, or refuses.
     pub(super) async fn question(&self, node: NodeId, question: &Question, deadline: Millis) -> Option<Answer> {
-        let answer = self.ask_node(node, ServiceId::Shards, postcard::to_allocvec(question).ok()?, deadline).await.ok()?;
+        let answer = self.ask_node(node, ServiceId::Shards, postcard::to_vec(question).ok()?, deadline).await.ok()?;
         postcard::from_bytes(&answer).ok()
     }
 

@@ -15,7 +15,7 @@ pub fn check(table: &mut Table, setup: &Setup, options: &Options, crew: &dyn Cre
     let scenario = setup.whole_scenario().base();
     let mut defaults = Defaults::default();
     (defaults.offset_s, defaults.date) = roster_day(scenario);
-    defaults.group = Some(scenario.group[0].name.clone()).filter(|_| scenario.group.len() == 1);
+    defaults.group = (scenario.group.len() == 1).then_some(scenario.group[0].name.clone());
     let plain = table.roster(&defaults)?;
     let roster = read_roster(scenario, table.name(), &plain.text).map_err(|mut faults| {
         faults.0.iter_mut().for_each(|fault| fault.line = plain.line_in_file(fault.line));

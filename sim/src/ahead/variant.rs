@@ -129,7 +129,7 @@ impl Day {
             let arrivals =
                 Arrivals { rate: Rate::per_second(1.0), phase: phases.into_iter().map(phase).collect(), ..Arrivals::default() };
             let [work, patience] = &spreads[demand.queue];
-            self.setup.redraw(d, arrivals, work, Some(patience).filter(|_| demand.kind.can_abandon));
+            self.setup.redraw(d, arrivals, work, demand.kind.can_abandon.then_some(patience));
         }
         let open = self.open.iter().map(|(index, contact)| (*contact, drawn.lasts_ms[*index]));
         let stops_ms = (0..=HORIZON_MS / STEP_MS).map(|step| self.now_ms + step * STEP_MS);

@@ -208,7 +208,7 @@ mod tests {
         close(gamma_cdf(0.5, 1.920_729_410_347_06), 0.95, 1e-12);
         // The share of Poisson counts of mean 150 that are 200 or more, by direct summation elsewhere.
         close(gamma_cdf(200.0, 150.0), 5.709_688_574_208e-5, 1e-15);
-        close(digamma(1.0), -0.577_215_664_901_532_9, 1e-12);
+        close(digamma(1.0), -std::f64::consts::EULER_GAMMA, 1e-12);
         close(digamma(0.1), -10.423_754_940_411_076, 1e-10);
         close(trigamma(1.0), 1.644_934_066_848_226_4, 1e-10);
         close(normal_cdf(1.0), 0.841_344_746_068_543, 1e-14);

@@ -598,7 +598,7 @@ impl<'s, const PLAIN: bool> Floor<'s, PLAIN> {
             demand.counts = self.tallies[d].counts().since(&self.counted_at_start[d]);
             demand.queue_ms = queues[d];
         }
-        let groups = groups.chunks_exact(3).map(|a| GroupOutcome { staffed_ms: a[0], busy_ms: a[1], engaged_ms: a[2] });
+        let groups = groups.as_chunks::<3>().0.iter().map(|a| GroupOutcome { staffed_ms: a[0], busy_ms: a[1], engaged_ms: a[2] });
         Replication {
             number: self.number,
             digest: format!("{:016x}", self.chain.0),

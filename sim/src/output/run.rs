@@ -33,7 +33,9 @@ pub enum WarmUp {
 /// [`OutputError::TooFew`] below 25 observations.
 pub fn mser5(observations: &[f64]) -> Result<WarmUp, OutputError> {
     let batches: Vec<f64> = observations
-        .chunks_exact(MSER_BATCH)
+        .as_chunks::<MSER_BATCH>()
+        .0
+        .iter()
         .map(|batch| batch.iter().copied().collect::<Sum>().value() / MSER_BATCH as f64)
         .collect();
     if batches.len() < BATCHES_MIN {

@@ -123,7 +123,7 @@ fn another_seed_is_another_run_and_mirrored_pairs_differ() {
     let pairs = outcome(&setup, &RunConfig { antithetic: true, ..config((1, 1)) }, &Alone);
     let offered: Vec<f64> = pairs.replications.iter().map(|row| row.demands[0].counts.offered as f64).collect();
     let mean = offered.iter().sum::<f64>() / offered.len() as f64;
-    let product: f64 = offered.chunks_exact(2).map(|pair| (pair[0] - mean) * (pair[1] - mean)).sum();
+    let product: f64 = offered.as_chunks::<2>().0.iter().map(|pair| (pair[0] - mean) * (pair[1] - mean)).sum();
     assert!(product < 0.0, "the halves of a mirrored pair move in opposite directions: {product}");
 }
 

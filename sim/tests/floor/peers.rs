@@ -152,7 +152,7 @@ fn random_choice_is_even_and_has_no_memory() {
     };
     let chi_square = |agents: &[usize]| {
         let mut pairs = [0.0_f64; 16];
-        agents.chunks_exact(2).for_each(|pair| pairs[4 * pair[0] + pair[1]] += 1.0);
+        agents.as_chunks::<2>().0.iter().for_each(|pair| pairs[4 * pair[0] + pair[1]] += 1.0);
         let expected = (agents.len() / 2) as f64 / 16.0;
         pairs.iter().map(|found| (found - expected) * (found - expected) / expected).sum::<f64>()
     };

@@ -120,7 +120,7 @@ fn from_file(path: &Path) -> anyhow::Result<Vec<Message>> {
     let text = decode_text(&std::fs::read(path)?).map_err(anyhow::Error::msg)?.replace("\r\n", "\n");
     let header = text.lines().next().unwrap_or_default();
     // In a file of one column, a comma belongs to its question.
-    let separator = [b',', b';'].into_iter().find(|separator| header.as_bytes().contains(separator)).unwrap_or(b'\t');
+    let separator = b",;".iter().copied().find(|separator| header.as_bytes().contains(separator)).unwrap_or(b'\t');
     let mut rows = csv::ReaderBuilder::new().delimiter(separator).flexible(true).trim(csv::Trim::All).from_reader(text.as_bytes());
     let names = rows.headers()?.clone();
     let column = |known: &[&str]| known.iter().find_map(|known| names.iter().position(|name| name.eq_ignore_ascii_case(known)));

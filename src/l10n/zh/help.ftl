@@ -112,6 +112,7 @@ tidegate-config-export = 把运行中节点的一个租户写成配置文件，�
     .tenant = 租户编号
 tidegate-config-schema = 输出配置文件的 JSON Schema
     .scenario = 改为输出仿真场景的 Schema
+    .policy = 改为输出路由策略的 Schema
 tidegate-config-example = 输出带注释的示例配置
     .policy = 改为输出该配置引用的示例策略
 

@@ -40,7 +40,8 @@ pub fn binary() -> PathBuf {
         return path.into();
     }
     let own = std::env::current_exe().expect("a test has a path");
-    let path = own.parent().and_then(|deps| deps.parent()).expect("target/<profile>/deps").join("tidegate");
+    let profile = own.ancestors().find(|directory| directory.ends_with("build")).and_then(|build| build.parent());
+    let path = profile.expect("a test lies below target/<profile>/build").join("tidegate");
     assert!(path.exists(), "{} is not there: run `cargo build -p tidegate` first", path.display());
     path
 }

@@ -60,7 +60,7 @@ pub async fn told(node: &Node, conversation: &str) -> Vec<(u64, String, String)>
 pub fn assert_is_no_longer(shown: &Value, since: Instant) {
     let seconds = |text: &str| {
         let (minutes, rest) = text.split_once(':')?;
-        Some(60 * minutes.parse::<u64>().ok()? + rest.get(..2)?.parse::<u64>().ok()?).filter(|_| !rest.contains(':'))
+        (!rest.contains(':')).then_some(60 * minutes.parse::<u64>().ok()? + rest.get(..2)?.parse::<u64>().ok()?)
     };
     let passed = since.elapsed().as_secs();
     assert!(shown.as_str().and_then(seconds).is_some_and(|shown| shown <= passed + 1), "{shown} after {passed} s");

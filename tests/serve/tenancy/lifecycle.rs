@@ -35,7 +35,7 @@ pub(crate) fn stores_with(dir: &Path, tenant: u32) -> Vec<String> {
     }
     let records = rusqlite::Connection::open(dir.join("documents/records.sqlite")).expect("the record store");
     let has_records = records.query_row("SELECT EXISTS (SELECT 1 FROM record WHERE tenant = ?1)", [tenant], |row| row.get(0));
-    stores.extend(Some("documents".to_owned()).filter(|_| has_records == Ok(true)));
+    stores.extend((has_records == Ok(true)).then_some("documents".to_owned()));
     let tokens = std::fs::read_to_string(dir.join("tokens.json")).unwrap_or_default();
     stores.extend(tokens.contains(&format!("\"tenant\": {tenant},")).then(|| "tokens".to_owned()));
     for cell in tidegate_server::data_dir::all(dir) {

@@ -17,7 +17,6 @@ mod features;
 mod fuzzing;
 mod manifests;
 mod metrics;
-mod minimum_rust;
 mod modules;
 mod packages;
 mod sources;

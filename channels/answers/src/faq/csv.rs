@@ -38,7 +38,7 @@ pub(super) fn read(bytes: &[u8]) -> Result<Draft, FaqError> {
     let first = bytes.split(|byte| *byte == b'\n').next().unwrap_or_default();
     let count = |wanted: u8| first.iter().filter(|byte| **byte == wanted).count();
     // The last of equals wins, so a comma.
-    let separator = [b'\t', b';', b','].into_iter().max_by_key(|wanted| count(*wanted)).unwrap_or(b',');
+    let separator = b"\t;,".iter().copied().max_by_key(|wanted| count(*wanted)).unwrap_or(b',');
     let mut rows = ReaderBuilder::new().delimiter(separator).flexible(true).has_headers(false).from_reader(bytes);
     let mut record = ByteRecord::new();
     let wrong = |error: csv::Error| FaqError::Syntax { line: 1, reason: error.to_string() };

@@ -128,7 +128,7 @@ impl Call {
         let (line, deadline) = (self.newest_line(), self.connect_by());
         for agent in self.wanted() {
             if let Some(party) = self.parties.iter_mut().find(|party| party.agent.seat == agent.seat) {
-                party.deadline = party.deadline.or(Some(deadline).filter(|_| agent.has_accepted && !party.is_connected));
+                party.deadline = party.deadline.or((agent.has_accepted && !party.is_connected).then_some(deadline));
                 continue;
             }
             // After a first decline, the router may offer the same agent the contact again at once. A second one makes it pause.
@@ -162,7 +162,7 @@ impl Call {
                 Kind::Phone { connection } => connection.as_ref().is_some_and(|phone| phone.is_answered()),
                 kind => matches!(kind, Kind::Assistant(_)),
             };
-            let deadline = Some(deadline).filter(|_| agent.has_accepted && !is_connected);
+            let deadline = (agent.has_accepted && !is_connected).then_some(deadline);
             self.parties.push(Party { agent, leg, kind, is_connected, is_muted: false, deadline });
         }
         Ok(())

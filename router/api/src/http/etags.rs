@@ -1,8 +1,8 @@
 //! Holds `If-Match` and `If-None-Match` against a resource before a write's handler runs.
 //!
 //! A read route gets its ETag from [`add_etag`]. A write names that route as its [`Resource`], and [`checked`] reads it with the
-//! caller's token. A write without a resource refuses both headers. Conditional writes of one resource take turns within a node;
-//! nothing orders them across nodes, or against unconditional writes.
+//! caller's token. A write without a resource refuses both headers. Conditional writes of one resource take turns, by a lock in
+//! the record store. Nothing orders them against unconditional writes.
 
 use super::conditions::Etag;
 use super::errors::to_problem;

@@ -69,7 +69,7 @@ async fn here(api: &Api, hooks: &Webhooks, wish: &Wish) -> Result<(Answer, bool)
 async fn led(api: &Api, cluster: &Cluster, wish: &Wish) -> Result<(Answer, bool), Problem> {
     let began = Instant::now();
     let unreadable = || Problem::internal("the request cannot be forwarded to the leader");
-    let packed = postcard::to_allocvec(wish).map_err(|_| unreadable())?;
+    let packed = postcard::to_vec(wish).map_err(|_| unreadable())?;
     while began.elapsed() < PATIENCE {
         match (cluster.leader_elsewhere(), api.home(wish.tenant).webhooks()) {
             (Some(leader), _) => match cluster.pass_to_webhooks(leader, packed.clone(), Instant::now() + ANSWER).await {
@@ -125,7 +125,7 @@ async fn answer(api: Weak<Inner>, wish: Vec<u8>) -> Option<Vec<u8>> {
         }
         Err(_) => Told::of(Err(Problem::internal("another node sent a request that this release does not support"))),
     };
-    postcard::to_allocvec(&told).ok()
+    postcard::to_vec(&told).ok()
 }
 
 #[cfg(test)]

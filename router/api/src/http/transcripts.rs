@@ -376,7 +376,7 @@ fn member<T: serde::de::DeserializeOwned>(item: &TranscriptItem, name: &str) -> 
 }
 
 fn transcript_row(item: &TranscriptItem, names: &Names) -> TranscriptRow {
-    let text = || Some(String::from_utf8_lossy(&item.body).into_owned()).filter(|_| !item.is_erased());
+    let text = || (!item.is_erased()).then_some(String::from_utf8_lossy(&item.body).into_owned());
     let seat = |seat: SeatId| Some(seat.0.to_string());
     let row = |kind| TranscriptRow {
         n: item.n,

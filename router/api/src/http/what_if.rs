@@ -175,8 +175,11 @@ fn read(body: &[u8]) -> Result<WhatIf, Problem> {
         percent: traffic.integer("percent", PERCENT, Some(100))?,
         per_hour: traffic.levels("per_hour", QUEUES_MAX, NAME_BYTES_MAX, PER_HOUR)?,
         from_minute: traffic.integer("from_minute", FROM_MINUTE, Some(0))?,
-        uncertainty_percent: Some(traffic.integer("uncertainty_percent", UNCERTAINTY_PERCENT, Some(10))?)
-            .filter(|_| is_uncertainty_stated),
+        uncertainty_percent: is_uncertainty_stated.then_some(traffic.integer(
+            "uncertainty_percent",
+            UNCERTAINTY_PERCENT,
+            Some(10),
+        )?),
         accepts_percent: traffic.integer("accepts_percent", SHARE_PERCENT, Some(50))?,
         ai_resolves_percent: traffic.integer("ai_resolves_percent", SHARE_PERCENT, Some(50))?,
         has_proposal,

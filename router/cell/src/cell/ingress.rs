@@ -215,7 +215,7 @@ impl Front {
         self.leader.store(leader.unwrap_or_default().0, Ordering::Release);
         self.has_others.store(true, Ordering::Release);
         let follow = |intake| (intake < FOLLOWS).then_some(FOLLOWS);
-        if self.intake.fetch_update(Ordering::AcqRel, Ordering::Relaxed, follow).is_ok() {
+        if self.intake.try_update(Ordering::AcqRel, Ordering::Relaxed, follow).is_ok() {
             self.turns.advance(self.turns.durable() + 1);
         }
     }

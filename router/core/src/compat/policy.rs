@@ -44,7 +44,7 @@ impl QueueRouting {
         queue.replaces.retain(|name| !is_entry(name));
         self.steps.retain(|_, step| *step != StepRouting::default());
         if self != Self::default() {
-            let mut bytes = postcard::to_extend(&self, Vec::from(MARK)).unwrap_or_default();
+            let mut bytes = crate::payload::appended(Vec::from(MARK), &self);
             bytes.resize(bytes.len().max(NAME_BYTES_MAX + 1), 0);
             queue.replaces.push(bytes.into_iter().map(char::from).collect());
         }

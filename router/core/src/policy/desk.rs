@@ -24,6 +24,7 @@
 //! reads it: neither the compiled policy nor an entry holds any of it.
 
 use super::text::{Declared, Faults};
+use crate::policy::spanned::Spanned;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
 use alloc::string::String;
@@ -32,7 +33,6 @@ use serde::Deserialize;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::policy::{Code, DESK_CODES_MAX, Desk, DeskQueue, Target};
 use tidegate_model::{Millis, QueueName};
-use toml::Spanned;
 
 /// Longest shown text, in bytes.
 pub const SHOWN_BYTES_MAX: usize = 128;
@@ -48,54 +48,80 @@ pub struct DeskMail {
     pub is_chinese: bool,
 }
 
+/// What agents' desks show.
 #[derive(Deserialize, Default)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Desk"))]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawDesk {
+    /// Tell signed-out agents of new work by e-mail.
     #[serde(default)]
     mail_absent_agents: bool,
+    /// The language of that e-mail: `en` (default) or `zh`.
     #[serde(default)]
     mail_language: Option<Spanned<String>>,
+    /// When an unanswered message is shown as pressing. Default: `100s`.
     #[serde(default)]
     warn_after: Option<Spanned<String>>,
+    /// When it is shown as late. Default: `180s`.
     #[serde(default)]
     breach_after: Option<Spanned<String>>,
+    /// Names of the accounts whose offers the desk accepts by itself.
     #[serde(default)]
     auto_accept: Vec<String>,
+    /// Up to 15 reasons for a pause. Default: a built-in list.
     #[serde(default)]
     pause: Option<Spanned<Vec<Spanned<RawCode>>>>,
+    /// Up to 15 reasons for declining. Default: a built-in list.
     #[serde(default)]
     decline: Option<Spanned<Vec<Spanned<RawCode>>>>,
+    /// Up to 15 dispositions. Default: a built-in list.
     #[serde(default)]
     wrap_up: Option<Spanned<Vec<Spanned<RawCode>>>>,
+    /// Labels and targets of queues.
     #[serde(default)]
     queue: Vec<RawQueue>,
 }
 
+/// A reason or a disposition.
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Code"))]
 #[serde(deny_unknown_fields)]
 struct RawCode {
+    /// What is recorded.
     code: String,
+    /// Its English label.
     en: String,
+    /// Its Chinese label.
     #[serde(default)]
     zh: Option<String>,
 }
 
+/// How a queue is shown.
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "DeskQueue"))]
 #[serde(deny_unknown_fields)]
 struct RawQueue {
+    /// The queue.
     name: Spanned<String>,
+    /// Its English label.
     #[serde(default)]
     en: Option<String>,
+    /// Its Chinese label.
     #[serde(default)]
     zh: Option<String>,
+    /// It is shown as a transfer target. Default: true.
     #[serde(default)]
     transfer: Option<bool>,
+    /// Its own dispositions. Default: the desk's.
     #[serde(default)]
     wrap_up: Option<Spanned<Vec<Spanned<RawCode>>>>,
+    /// The time of its service level target. Default: `20s`.
     #[serde(default)]
     answer_within: Option<Spanned<String>>,
+    /// The percentage of that target. Default: 80.
     #[serde(default)]
     answer_percent: Option<Spanned<i64>>,
+    /// Replaces `answer_within` for e-mail, and says when its reply is overdue.
     #[serde(default)]
     mail_answer_within: Option<Spanned<String>>,
 }

@@ -16,6 +16,7 @@ mod place;
 mod places;
 pub(crate) mod plan;
 mod routing;
+mod spanned;
 pub(crate) mod text;
 pub(crate) mod wait;
 mod whole;

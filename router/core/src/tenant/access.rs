@@ -36,7 +36,7 @@ impl AccessChange {
     /// The payload for `Admin::Agent`. The change is refused unless [`SeatAccess::removals`] is still `removals`, so a repeated or
     /// late one never hits the seat's next agent.
     pub fn payload(self, removals: u32) -> Vec<u8> {
-        postcard::to_extend(&(self, removals), alloc::vec![PAYLOAD_TAG]).unwrap_or_default()
+        crate::payload::appended(alloc::vec![PAYLOAD_TAG], &(self, removals))
     }
 
     /// The reverse of [`Self::payload`].
@@ -66,7 +66,7 @@ pub(super) struct AccessTable(pub(super) BTreeMap<SeatId, SeatAccess>);
 impl AccessTable {
     /// Appends the table to a snapshot's records. An empty one takes no bytes.
     pub(super) fn append(&self, records: Vec<u8>) -> Vec<u8> {
-        if self.0.is_empty() { records } else { postcard::to_extend(&self.0, records).unwrap_or_default() }
+        if self.0.is_empty() { records } else { crate::payload::appended(records, &self.0) }
     }
 
     pub(super) fn read(rest: &mut Fields<'_>) -> Result<Self, Malformed> {

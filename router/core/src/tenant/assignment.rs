@@ -74,7 +74,7 @@ impl Assignments {
 
     pub(super) fn fold(&self, chain: &mut Chain) {
         if !self.is_empty() {
-            chain.bytes(&postcard::to_extend(self, Vec::new()).unwrap_or_default());
+            chain.bytes(&postcard::to_vec(self).unwrap_or_default());
         }
     }
 }

@@ -84,7 +84,7 @@ impl Campaigns {
 
     pub(super) fn fold(&self, chain: &mut Chain) {
         if !self.is_unused() {
-            chain.bytes(&postcard::to_extend(self, Vec::new()).unwrap_or_default());
+            chain.bytes(&postcard::to_vec(self).unwrap_or_default());
         }
     }
 

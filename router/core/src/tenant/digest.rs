@@ -137,7 +137,7 @@ impl Tenant {
         }
         self.beside.identities.digest().into_iter().for_each(|digest| chain.word(digest));
         if self.keeps_live() {
-            chain.bytes(&postcard::to_extend(&(&self.liveness, self.policy_options()), alloc::vec::Vec::new()).unwrap_or_default());
+            chain.bytes(&postcard::to_vec(&(&self.liveness, self.policy_options())).unwrap_or_default());
         }
         self.access.fold(&mut chain);
         self.mailboxes.fold(&mut chain);
@@ -148,7 +148,7 @@ impl Tenant {
         self.routing.fold(&mut chain);
         self.assignments.fold(&mut chain);
         if !self.ticket_replies.is_empty() {
-            chain.bytes(&postcard::to_extend(&self.ticket_replies, alloc::vec::Vec::new()).unwrap_or_default());
+            chain.bytes(&postcard::to_vec(&self.ticket_replies).unwrap_or_default());
         }
         self.schedule.fold(&mut chain);
         self.deskless.iter().for_each(|seat| chain.word(seat.0));

@@ -622,10 +622,11 @@ impl Tenant {
     fn plan_step(&self, step: Step) -> (Delta, u32) {
         let vetted = |planned| self.unless_overtaking(self.unless_unanswerable(planned, step), step);
         // A person who has answered a campaign's call gets the next free agent, before anybody who waits in a queue.
-        if !self.campaigns.waiting.is_empty() && matches!(step, Step::FindContact { .. } | Step::LookAgain { .. }) {
-            if let Some((conversation, agent)) = self.plan_connection() {
-                return (Delta::Matched(matching::Change::Connect { conversation, agent, again: step }), self.seats.len() / 64);
-            }
+        if !self.campaigns.waiting.is_empty()
+            && matches!(step, Step::FindContact { .. } | Step::LookAgain { .. })
+            && let Some((conversation, agent)) = self.plan_connection()
+        {
+            return (Delta::Matched(matching::Change::Connect { conversation, agent, again: step }), self.seats.len() / 64);
         }
         match step {
             Step::FindSeat { conversation, contact } => vetted(self.plan_find_seat(conversation, contact)),

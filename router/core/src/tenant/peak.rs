@@ -10,7 +10,6 @@ use crate::policy::check::SPAN_MAX;
 use crate::policy::peak::Queues;
 use crate::policy::plan::Plan;
 use crate::policy::{PeakOffer, PeakPlan};
-use alloc::vec::Vec;
 use tidegate_model::internal::since;
 use tidegate_model::name::symbol;
 use tidegate_model::output::{Chain, Item, Refusal};
@@ -94,7 +93,7 @@ impl Tenant {
 
     pub(super) fn fold_peak(&self, chain: &mut Chain) {
         if !self.peak.is_empty() {
-            chain.bytes(&postcard::to_extend(&self.peak, Vec::new()).unwrap_or_default());
+            chain.bytes(&postcard::to_vec(&self.peak).unwrap_or_default());
         }
     }
 }

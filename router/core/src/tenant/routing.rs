@@ -30,7 +30,7 @@ impl Routing {
 
     pub(super) fn fold(&self, chain: &mut Chain) {
         if !self.is_empty() {
-            chain.bytes(&postcard::to_extend(self, Vec::new()).unwrap_or_default());
+            chain.bytes(&postcard::to_vec(self).unwrap_or_default());
         }
     }
 }
@@ -137,6 +137,7 @@ impl Tenant {
     pub(super) fn are_offers_accounted_for(&self) -> bool {
         let offers = self.engagements.iter().filter(|(slot, e)| e.stage == Stage::Offered && self.guest_role(*slot).is_none());
         let offered = self.conversations.iter().filter(|(_, c)| c.owner == Owner::Offer);
-        offers.count() == offered.map(|(_, c)| self.market.ticket_audience(TicketSlot(c.ticket)).offered.len().max(1)).sum()
+        offers.count()
+            == offered.map(|(_, c)| self.market.ticket_audience(TicketSlot(c.ticket)).offered.len().max(1)).sum::<usize>()
     }
 }

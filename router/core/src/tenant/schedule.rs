@@ -8,7 +8,6 @@ use super::state::{Conversation, Owner};
 use crate::fields::Malformed;
 use crate::policy::wait::Wait;
 use alloc::collections::BTreeMap;
-use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_model::output::{Chain, Item, Progress};
 use tidegate_model::record::Exit;
@@ -35,7 +34,7 @@ impl Schedule {
 
     pub(super) fn fold(&self, chain: &mut Chain) {
         if !self.is_empty() {
-            chain.bytes(&postcard::to_extend(self, Vec::new()).unwrap_or_default());
+            chain.bytes(&postcard::to_vec(self).unwrap_or_default());
         }
     }
 }

@@ -340,10 +340,10 @@ impl Tenant {
             Act::Away(is_away) => self.set_away(slot, is_away),
         }
         let outcome = Outcome::Done { contact, n };
-        if !change.command.is_none() {
-            if let Some(seat) = self.seats.get_mut(slot) {
-                seat.keep(Answered { command: change.command, content: change.content, outcome });
-            }
+        if !change.command.is_none()
+            && let Some(seat) = self.seats.get_mut(slot)
+        {
+            seat.keep(Answered { command: change.command, content: change.content, outcome });
         }
         outcome
     }

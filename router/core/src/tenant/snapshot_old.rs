@@ -103,10 +103,10 @@ impl Tenant {
         if self.mailboxes.0.is_empty() && !in_opening_hours && ends_with_mail {
             return self.access.append(records);
         }
-        let records = postcard::to_extend(&(&self.access, &self.mailboxes.0, in_opening_hours), records).unwrap_or_default();
-        let records = if ends_with_mail { records } else { postcard::to_extend(&self.calls.0, records).unwrap_or_default() };
-        let records = if ends_with_calls { records } else { postcard::to_extend(&self.peak, records).unwrap_or_default() };
-        if ends_with_peak { records } else { postcard::to_extend(&self.routing, records).unwrap_or_default() }
+        let records = crate::payload::appended(records, &(&self.access, &self.mailboxes.0, in_opening_hours));
+        let records = if ends_with_mail { records } else { crate::payload::appended(records, &self.calls.0) };
+        let records = if ends_with_calls { records } else { crate::payload::appended(records, &self.peak) };
+        if ends_with_peak { records } else { crate::payload::appended(records, &self.routing) }
     }
 
     fn read_optional_parts(&mut self, rest: &mut Fields<'_>) -> Result<(), Malformed> {

@@ -215,8 +215,8 @@ mod tests {
             for (now, (what, span, age)) in (1..).zip(moves) {
                 match what {
                     0 => {
-                        let bytes = postcard::to_allocvec(&runs).expect("written");
-                        prop_assert_eq!(&bytes, &postcard::to_allocvec(&sorted.values().collect::<Vec<_>>()).expect("written"));
+                        let bytes = postcard::to_vec(&runs).expect("written");
+                        prop_assert_eq!(&bytes, &postcard::to_vec(&sorted.values().collect::<Vec<_>>()).expect("written"));
                         runs = Runs::new(0);
                         crate::fields::Fields(&bytes).each(|entry| runs.push(entry)).expect("read");
                     }

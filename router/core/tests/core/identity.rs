@@ -15,7 +15,7 @@ use tidegate_model::{ConversationId, CustomerId, EventId, IdentityId, SeatId, Te
 const LIMIT: Outcome = Outcome::Refused(Refusal::Limit(LimitKind::Links));
 
 fn says(floor: &mut Floor, conversation: u128, identity: u128, by: Evidence, witness: Witness) -> Outcome {
-    let account = if conversation % 2 == 0 { PUSH } else { WEB };
+    let account = if conversation.is_multiple_of(2) { PUSH } else { WEB };
     floor.customer(account, conversation, InboundAct::Prove { identity: IdentityId(identity), by, witness })
 }
 

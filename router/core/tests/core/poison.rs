@@ -12,7 +12,7 @@ use tidegate_model::{ConversationId, TenantId, Timestamp};
 
 /// One in sixteen conversations is poisonous.
 fn probe(conversation: ConversationId) {
-    assert!((conversation.0 as u64) % 16 != 0, "planted");
+    assert!(!(conversation.0 as u64).is_multiple_of(16), "planted");
 }
 
 fn run(seed: u64, steps: usize) -> (Run, Vec<u64>) {

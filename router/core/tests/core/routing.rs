@@ -260,10 +260,10 @@ fn busy_run(seed: u64, limits: Limits) -> Run {
         let (entry, packed) =
             (run.rig.next().1, PreferredAgents::pack(&[(SeatId(1 + i % seats), 90), (SeatId(1 + i / 7 % seats), i as u8 % 80)]));
         let mut input = codec::decode(&entry).expect("the rig's entry").input;
-        if let Input::Inbound(inbound) = &mut input {
-            if let (InboundAct::Begin { with, request }, 0) = (inbound.act, i % 2) {
-                inbound.act = create(with, request, &packed);
-            }
+        if let Input::Inbound(inbound) = &mut input
+            && let (InboundAct::Begin { with, request }, 0) = (inbound.act, i % 2)
+        {
+            inbound.act = create(with, request, &packed);
         }
         send(&mut run, &input);
         assert_eq!((run.tenant.check(), liveness.check(&run.tenant)), (Ok(()), Ok(())), "seed {seed}, step {i}");

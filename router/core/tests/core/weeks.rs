@@ -50,7 +50,7 @@ impl Week {
     }
 
     fn customer(&mut self, id: u64, agent: u64) {
-        let (conversation, account) = (u128::from(id), if id % 2 == 0 { WEB } else { PUSH });
+        let (conversation, account) = (u128::from(id), if id.is_multiple_of(2) { WEB } else { PUSH });
         let head = self.floor.tenant.transcript_head(ConversationId(conversation)).unwrap_or(0);
         let n = head.saturating_sub(self.below(4) as u32);
         _ = match self.below(12) {

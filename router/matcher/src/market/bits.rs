@@ -57,7 +57,7 @@ impl Bits {
     pub(super) fn each_batch(&self, row: &[u64], mut visit: impl FnMut(&[u32])) {
         let mut batch = [0_u32; BATCH];
         let mut n = 0;
-        for (g, (mine, other)) in self.words.chunks_exact(GROUP).zip(row.chunks_exact(GROUP)).enumerate() {
+        for (g, (mine, other)) in self.words.as_chunks::<GROUP>().0.iter().zip(row.as_chunks::<GROUP>().0).enumerate() {
             let both: [u64; GROUP] = core::array::from_fn(|w| mine[w] & other[w]);
             if both.iter().fold(0, |all, w| all | w) == 0 {
                 continue;

@@ -50,7 +50,7 @@ impl Mask {
     /// Hands over its bits, ascending.
     #[inline]
     pub(super) fn each(&self, mut visit: impl FnMut(usize)) {
-        for (n, pair) in self.0.chunks_exact(2).enumerate() {
+        for (n, pair) in self.0.as_chunks::<2>().0.iter().enumerate() {
             let mut bits = u64::from(pair[0]) | u64::from(pair[1]) << 32;
             while bits != 0 {
                 visit(n * 64 + bits.trailing_zeros() as usize);

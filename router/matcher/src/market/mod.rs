@@ -7,7 +7,7 @@
 //!
 //! It refuses to know clocks (`now` is an argument), offers, claims, policies and messages; it holds no float, no hash
 //! order and no lock. Equal sequences of calls give equal decisions on every machine, restored from a snapshot or not.
-//! The structure follows the papers named in `docs/internals/matcher.md`: because every ticket of a lane ages at one rate, the
+//! `docs/internals/matcher.md` gives the design. Because every ticket of a lane ages at one rate, the
 //! order inside a lane never changes, and a freed seat compares one head a lane.
 
 mod audience;

@@ -320,7 +320,7 @@ impl Ranks {
         block.live.set(at, false);
         block.count -= 1;
         // At every sixty-fourth, and more often when few are left: so neighbours are never sparse for long.
-        if block.count % LOOK == 0 || block.count & (block.count - 1) == 0 {
+        if block.count.is_multiple_of(LOOK) || block.count & (block.count - 1) == 0 {
             self.thin(r, b);
         }
     }
@@ -380,7 +380,7 @@ impl<'a> Row<'a> {
                         bits &= bits - 1;
                         continue;
                     };
-                    let until = (bits & bits.wrapping_neg()) << 1;
+                    let until = bits.isolate_lowest_one() << 1;
                     let whole: u32 = block.live.0[..word].iter().map(|bits| bits.count_ones()).sum();
                     return ([Some(first), Some(seat)], before + whole + (block.live.0[word] & until.wrapping_sub(1)).count_ones());
                 }

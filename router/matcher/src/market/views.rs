@@ -194,10 +194,10 @@ impl Market {
 
     /// Asks for the list that [`Market::select_contact`] reads: some four events before.
     pub fn prefetch_seat_lanes(&self, s: SeatSlot) {
-        if let Some(seat) = self.seats.get(s.0 as usize) {
-            if let Some(list) = self.eligible.list_of(seat.class) {
-                (0..list.len()).step_by(32).for_each(|at| prefetch_slice(list, at));
-            }
+        if let Some(seat) = self.seats.get(s.0 as usize)
+            && let Some(list) = self.eligible.list_of(seat.class)
+        {
+            (0..list.len()).step_by(32).for_each(|at| prefetch_slice(list, at));
         }
     }
 

@@ -302,7 +302,7 @@ impl<D: Deterministic> Handle<D> {
 
     /// Catches up the replicas in turn, so that an occasional caller finds a fresh one. One that lags gains two entries for each new one.
     fn keep_warm(&self, end: u64) {
-        if end % WARM_EVERY != 0 {
+        if !end.is_multiple_of(WARM_EVERY) {
             return;
         }
         let count = self.log.replicas.len() as u64;

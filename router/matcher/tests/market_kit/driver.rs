@@ -421,7 +421,7 @@ impl Driver {
         self.stats.decisions += 1;
         self.stats.work_max = self.stats.work_max.max(got.work);
         let mut choice = got.choice;
-        let is_planted = self.stats.decisions % 100 == 0;
+        let is_planted = self.stats.decisions.is_multiple_of(100);
         if let Some(choice) = choice.as_mut().filter(|_| is_planted) {
             match self.bug {
                 Some(Bug::SecondWins) if choice.runner_up.is_some() => choice.contact.0 ^= 1,

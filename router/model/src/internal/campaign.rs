@@ -95,7 +95,7 @@ pub fn pack_serials(serials: impl IntoIterator<Item = u64>) -> Vec<u8> {
 
 /// Reads [`pack_serials`].
 pub fn unpack_serials(packed: &[u8]) -> impl Iterator<Item = u64> {
-    packed.chunks_exact(8).filter_map(|bytes| bytes.try_into().ok()).map(u64::from_le_bytes)
+    packed.as_chunks::<8>().0.iter().copied().map(u64::from_le_bytes)
 }
 
 /// What an attempt is for.

@@ -145,7 +145,7 @@ impl<K: Send + 'static> NurseryRef<K> {
 
     fn took_start(&self) {
         // A nursery that died with requests in its mailbox took them along: `adopt` resets the count, so never below zero.
-        let _ = self.starts.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |n| n.checked_sub(1));
+        let _ = self.starts.try_update(Ordering::Relaxed, Ordering::Relaxed, |n| n.checked_sub(1));
     }
 }
 

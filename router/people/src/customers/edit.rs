@@ -201,7 +201,7 @@ impl Directory<'_> {
             let mut details = before.clone();
             edit(&mut details);
             details.follow(&before.identities, record.saved_at_ms().unwrap_or(0), self.log_time_ms(), corrects);
-            self.save(Some(&record.stored).filter(|_| record.state != RecordState::Unsaved), details, false).await
+            self.save((record.state != RecordState::Unsaved).then_some(&record.stored), details, false).await
         };
         let began_ms = self.log_time_ms();
         let id = self.changing(None, change).await?;

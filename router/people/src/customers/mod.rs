@@ -245,7 +245,7 @@ impl Directory<'_> {
         }
         let handle = self.handle(&identity);
         if let Some(record) = self.index.record_of(handle)? {
-            let by = Some(handle).filter(|_| identity != Identity::Derived(record.id));
+            let by = (identity != Identity::Derived(record.id)).then_some(handle);
             return self.open(record, by).await.map(Some);
         }
         let is_blocked = self.index.has_block(&self.index.hash(handle))?;

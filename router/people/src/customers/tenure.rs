@@ -197,7 +197,7 @@ impl Directory<'_> {
             ends.extend(self.holder_changes(id).await?);
         }
         for end in ends {
-            let before = Tenure { periods: vec![0..=end], has_other_holder: true, doubtful_before_ms: 0 };
+            let before = Tenure { periods: std::iter::once(0..=end).collect(), has_other_holder: true, doubtful_before_ms: 0 };
             let mut shares = Vec::new();
             for conversation in &all {
                 shares.push(self.share_of(*conversation, &before).await?);

@@ -64,8 +64,8 @@ pub(crate) fn begin(out: &mut Vec<u8>, at: Timestamp) {
 /// Adds an event.
 pub(crate) fn push(out: &mut Vec<u8>, event: &Event) {
     let start = out.len();
-    match postcard::to_extend(&(event.no.index, event.at.0, &event.fact), std::mem::take(out)) {
-        Ok(grown) => *out = grown,
+    match postcard::to_extend(&(event.no.index, event.at.0, &event.fact), out) {
+        Ok(()) => {}
         // A fact has neither maps nor sequences of unknown length, the only things that postcard refuses, and a vector grows.
         Err(error) => unreachable!("an event of {} bytes so far cannot be encoded: {error}", start),
     }

@@ -57,7 +57,7 @@ impl RecordDb {
     /// Of the disk.
     pub fn command(&self, batch: &Batch) -> io::Result<Command> {
         let nonce = random()?;
-        let mut text = postcard::to_allocvec(batch).map_err(io::Error::other)?;
+        let mut text = postcard::to_vec(batch).map_err(io::Error::other)?;
         let tag = Secret(self.read(current)?).lock(nonce, &[], &mut text);
         Ok(Command { id: batch.id, nonce, tag, text })
     }

@@ -93,7 +93,7 @@ fn a_removed_record_is_in_no_file_and_its_log_entry_opens_no_more() {
     let db = open(dir.path());
     apply(&db, Vec::new());
     let written = db.command(&batch(vec![put("a", &"hospital ".repeat(2_000)), put("b", "kept")])).unwrap();
-    assert!(!postcard::to_allocvec(&written).unwrap().windows(8).any(|part| part == b"hospital"));
+    assert!(!postcard::to_vec(&written).unwrap().windows(8).any(|part| part == b"hospital"));
     assert!(db.apply_entry(1, Some(&written)).unwrap().is_some() && files_have(dir.path(), "hospital"));
     db.apply_entry(2, Some(&db.command(&batch(vec![remove("a")])).unwrap())).unwrap();
     assert!(!files_have(dir.path(), "hospital") && files_have(dir.path(), "kept"));

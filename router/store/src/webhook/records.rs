@@ -175,8 +175,8 @@ fn sealed(part: Part, content: &impl Serialize) -> Vec<u8> {
     out.extend_from_slice(MAGIC);
     out.push(part as u8);
     out.extend_from_slice(&[0; 32]);
-    match postcard::to_extend(content, out) {
-        Ok(mut out) => {
+    match postcard::to_extend(content, &mut out) {
+        Ok(()) => {
             let hash = blake3::hash(&out[HEAD_BYTES..]);
             out[9..HEAD_BYTES].copy_from_slice(hash.as_bytes());
             out

@@ -325,7 +325,7 @@ async fn gateway(stage: Arc<Stage>, wire: NodeWire) {
 /// Asks leaders, and gives up now and then.
 async fn ask(stage: Arc<Stage>, wire: NodeWire) {
     let mut newest = BTreeMap::new();
-    for question in 1_000_000.. {
+    for question in 1_000_000..=u64::MAX {
         sleep(Duration::from_millis(stage.below(15))).await;
         let (to, patience) = (LEADERS[stage.below(2) as usize], Duration::from_millis(1 + stage.below(60)));
         let request =

@@ -129,7 +129,7 @@ impl Break {
         if from + length > shift.1 {
             Err(row.fault(start, Problem::Break))
         } else {
-            Ok(Some((from, from + length)).filter(|_| length > 0))
+            Ok((length > 0).then_some((from, from + length)))
         }
     }
 }

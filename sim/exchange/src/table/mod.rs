@@ -259,7 +259,7 @@ impl<'a> Table<'a> {
                 continue;
             }
             if layout::is_decoration(&line, &self.header.cells, line.number > self.last + 1) {
-                self.skipped.0.extend(Some(line.number).filter(|_| self.skipped.1 < layout::HEAD_ROWS));
+                self.skipped.0.extend((self.skipped.1 < layout::HEAD_ROWS).then_some(line.number));
                 self.skipped.1 += 1;
                 continue;
             }

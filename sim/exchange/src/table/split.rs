@@ -106,7 +106,7 @@ fn likeliest(head: &[u8], known: Known<'_>) -> u8 {
         (layout::best_header(&split, known).map_or(0, |(names, _)| names), rows, width)
     };
     // The last of equals wins, so a comma.
-    [b'|', b'\t', b';', b','].into_iter().filter(|mark| head.contains(mark)).max_by_key(score).unwrap_or(b',')
+    b"|\t;,".iter().copied().filter(|mark| head.contains(mark)).max_by_key(score).unwrap_or(b',')
 }
 
 fn lines<'a>(text: impl Read + 'a, file: &str, separator: u8, transcoded: bool) -> Lines<'a> {

@@ -35,7 +35,7 @@ impl Play<'_> {
 /// The mean of each two.
 pub(super) fn by_pair(numbers: impl Iterator<Item = f64>) -> Vec<f64> {
     let numbers: Vec<f64> = numbers.collect();
-    numbers.chunks_exact(2).map(|pair| 0.5 * (pair[0] + pair[1])).collect()
+    numbers.as_chunks::<2>().0.iter().map(|pair| 0.5 * (pair[0] + pair[1])).collect()
 }
 
 /// What is searched: a shape, the scenario with a staffing, the targets.

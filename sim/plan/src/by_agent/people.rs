@@ -117,7 +117,7 @@ fn turn(text: &str, kinds: &[ShiftRule]) -> Option<Turn> {
         return Some(Turn { shifts: Vec::new(), weekdays: [false; 7] });
     }
     let (types, days) = text.split_once(ON).unwrap_or((text, ""));
-    Some(Turn { shifts: shift_types(types.trim(), kinds)?, weekdays: weekdays(days.trim())? }).filter(|_| !text.is_empty())
+    (!text.is_empty()).then_some(Turn { shifts: shift_types(types.trim(), kinds)?, weekdays: weekdays(days.trim())? })
 }
 
 /// The people table, as CSV, for a scenario with its own shift types.

@@ -332,14 +332,16 @@ impl Built<'_> {
             };
             let Some(next) = pools.iter().find_map(nearest) else { return Ok((solution, bound)) };
             let whole = solution.var_value(next).ceil();
-            let outcome = solution.add_constraint([(next, 1.0)], ComparisonOp::Ge, whole).map_err(|error| error.to_string())?;
+            let (outcome, _) =
+                solution.add_constraint([(next, 1.0)], ComparisonOp::Ge, whole).map_err(|error| error.to_string())?;
             solution = outcome.into_solution().map_err(|_| NO_COVER.to_string())?;
         }
     }
 }
 
 fn number(problem: &mut Problem, cost: f64, (least, most): (i32, i32), whole: bool) -> Variable {
-    if whole { problem.add_integer_var(cost, (least, most)) } else { problem.add_var(cost, (f64::from(least), f64::from(most))) }
+    let bounds = (f64::from(least), f64::from(most));
+    if whole { problem.add_integer_var(cost, bounds) } else { problem.add_var(cost, bounds) }
 }
 
 /// Solves to the end, or to the limit of nodes.

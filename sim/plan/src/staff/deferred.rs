@@ -98,7 +98,7 @@ fn levelled(queue: &[Row], wait: usize) -> Vec<f64> {
         let (mut low, mut high, mut bend) = ((f64::MIN, from), (f64::MAX, from), None);
         for (at, arrived) in arrived.iter().enumerate().skip(from + 1) {
             let [least, most] = [due(at), *arrived].map(|work| (work - done) / (at - from) as f64);
-            bend = if least > high.0 { Some(high) } else { Some(low).filter(|_| most < low.0) };
+            bend = if least > high.0 { Some(high) } else { (most < low.0).then_some(low) };
             if bend.is_some() {
                 break;
             }

@@ -137,11 +137,12 @@ fn assert_strict(shifts: &[Assignment]) {
 fn a_week_keeps_start_times_days_off_contracts_and_preferences() {
     let (mut options, mut rostering) = (team(14), strict());
     (options.people[0].min_hours, options.people[0].max_hours) = (Some(32.0), Some(32.0));
-    options.people[1].leave = vec![MONDAY + 1..=MONDAY + 2];
+    options.people[1].leave = std::iter::once(MONDAY + 1..=MONDAY + 2).collect();
     (options.people[2].min_hours, options.people[3].min_hours) = (Some(20.0), Some(20.0));
     let weekend = [false, false, false, false, false, true, true];
     let wishes = Pattern { preferred_start: Some((720, 720)), preferred_days_off: weekend, ..rostering.everybody.clone() };
-    let only_part = Pattern { shifts: vec!["part".into()], off: vec![MONDAY..=MONDAY], ..rostering.everybody.clone() };
+    let only_part =
+        Pattern { shifts: vec!["part".into()], off: std::iter::once(MONDAY..=MONDAY).collect(), ..rostering.everybody.clone() };
     rostering.patterns = [("2".to_owned(), wishes), ("3".to_owned(), only_part)].into();
     let made = solved(&week(DAY_SHIFTS), &options, &rostering);
     assert!(made.solution.holds, "{:?}", made.solution.breaches);
@@ -322,12 +323,15 @@ fn each_broken_rule_is_found() {
     assert_eq!(broken(|_, _| {}, vec![shift("0", 160, 4), shift("0", 170, 4)]), [("rest", 160)]);
     assert_eq!(broken(|person, _| person.max_hours = Some(15.0), days(&[0, 1])), [("max_hours", 0)]);
     assert_eq!(broken(|person, _| person.min_hours = Some(17.0), days(&[0, 1, 7])), [("min_hours", 0)]);
-    assert_eq!(broken(|person, _| person.leave = vec![MONDAY + 1..=MONDAY + 1], days(&[0, 1])), [("leave", 32)]);
+    assert_eq!(
+        broken(|person, _| person.leave = std::iter::once(MONDAY + 1..=MONDAY + 1).collect(), days(&[0, 1])),
+        [("leave", 32)]
+    );
     assert_eq!(
         broken(|person, _| person.availability = vec![Availability::new([true; 7], Some((540, 0)))], days(&[0])),
         [("unavailable", 8)]
     );
-    assert_eq!(broken(|_, pattern| pattern.off = vec![MONDAY..=MONDAY], days(&[0, 1])), [("day_off", 8)]);
+    assert_eq!(broken(|_, pattern| pattern.off = std::iter::once(MONDAY..=MONDAY).collect(), days(&[0, 1])), [("day_off", 8)]);
     assert_eq!(
         broken(|_, pattern| pattern.shifts = vec!["part".into()], vec![shift("0", 8, 4), shift("0", 32, 8)]),
         [("shift_type", 32)]
@@ -360,7 +364,7 @@ fn people_and_shifts_come_back_from_their_files() {
     let weekend = [false, false, false, false, false, true, true];
     (options.people[0].name, options.people[0].max_hours) = ("=a, \"b\"".into(), Some(37.5));
     options.people[0].availability = vec![Availability::new(weekend, None), Availability::new([true; 7], Some((1_320, 360)))];
-    options.people[0].leave = vec![MONDAY..=MONDAY + 1];
+    options.people[0].leave = std::iter::once(MONDAY..=MONDAY + 1).collect();
     let turns = [(vec![odd.clone(), "full".into()], weekend), (Vec::new(), [true; 7]), (Vec::new(), [false; 7])];
     let pattern = Pattern {
         same_start_min: Some(30),
@@ -369,7 +373,7 @@ fn people_and_shifts_come_back_from_their_files() {
         shifts: vec!["full".into(), odd.clone()],
         rotation: turns.map(|(shifts, weekdays)| Turn { shifts, weekdays }).into(),
         rotation_start: Some(MONDAY - 14),
-        off: vec![MONDAY + 3..=MONDAY + 3],
+        off: std::iter::once(MONDAY + 3..=MONDAY + 3).collect(),
         preferred_start: Some((480, 570)),
         preferred_days_off: weekend,
         preferred_shifts: vec![odd],

@@ -509,6 +509,6 @@ fn sniffed(reader: &mut dyn BufRead, file: &str, named: Encoding) -> Result<(Enc
     let header = text.split(|byte| *byte == b'\n').next().unwrap_or_default();
     let count = |wanted: u8| header.iter().filter(|byte| **byte == wanted).count();
     // The last of equals wins, so a comma.
-    let delimiter = [b'\t', b';', b','].into_iter().max_by_key(|wanted| count(*wanted)).unwrap_or(b',');
+    let delimiter = b"\t;,".iter().copied().max_by_key(|wanted| count(*wanted)).unwrap_or(b',');
     Ok((encoding, mark, delimiter))
 }

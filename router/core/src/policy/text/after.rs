@@ -2,42 +2,57 @@
 
 use super::faults::{Declared, Faults};
 use super::queue::known;
+use crate::policy::spanned::Spanned;
 use alloc::string::String;
 use alloc::vec::Vec;
 use serde::Deserialize;
 use tidegate_model::Millis;
 use tidegate_model::policy::{OrderRule, SurveyRule};
 use tidegate_model::survey::{Question, Questions};
-use toml::Spanned;
 
 /// Within a day, where a kind does not say.
 const DUE: Millis = Millis(24 * 3_600_000);
 
+/// A survey after a contact (docs/guides/outcomes.md).
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Survey"))]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawSurvey {
+    /// The queue whose customers are asked. Default: every queue.
     #[serde(default)]
     queue: Option<Spanned<String>>,
+    /// The questions.
     asks: Vec<Spanned<String>>,
+    /// Share of the contacts that get it. Default: 100.
     #[serde(default)]
     percent: Option<u8>,
 }
 
+/// A kind of ticket (docs/guides/outcomes.md).
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "TicketKind"))]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawOrder {
+    /// The kind's name.
     name: String,
+    /// The queue of its tickets.
     queue: Spanned<String>,
+    /// The class of its tickets.
     #[serde(default)]
     class: Option<Spanned<String>>,
+    /// Time to the deadline. Default: `24h`.
     #[serde(default)]
     due: Option<Spanned<String>>,
+    /// The same for an urgent ticket. Default: a quarter of `due`.
     #[serde(default)]
     urgent_due: Option<Spanned<String>>,
+    /// How long before the deadline there is a warning. Default: an eighth of `due`.
     #[serde(default)]
     warn_before: Option<Spanned<String>>,
+    /// The queue that a late ticket moves to.
     #[serde(default)]
     escalates_to: Option<Spanned<String>>,
+    /// How often a ticket can be reopened. Default: 1.
     #[serde(default)]
     reopens: Option<u8>,
 }

@@ -2,6 +2,7 @@
 
 use crate::policy::duration;
 use crate::policy::nearest::nearest;
+use crate::policy::spanned::Spanned;
 use alloc::collections::BTreeSet;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -9,7 +10,6 @@ use core::fmt;
 use serde::Deserialize;
 use thiserror::Error;
 use tidegate_model::Millis;
-use toml::Spanned;
 
 /// Faults after which unknown names get no suggestion: each one is compared with every valid name.
 const SUGGESTIONS_MAX: usize = 64;
@@ -77,6 +77,7 @@ impl fmt::Display for FileFaults {
 
 /// A number as people write it.
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(untagged)]
 pub(super) enum Number {
     Whole(i64),

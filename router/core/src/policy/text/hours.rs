@@ -11,6 +11,7 @@
 //! no later step needs a time-zone database, and none can disagree about it.
 
 use super::faults::Faults;
+use crate::policy::spanned::Spanned;
 use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::{String, ToString};
@@ -20,7 +21,6 @@ use jiff::tz::TimeZoneDatabase;
 use serde::Deserialize;
 use tidegate_model::Timestamp;
 use tidegate_model::hours::{DAY_MINUTES, Hours};
-use toml::Spanned;
 
 /// Most days that differ in one table.
 pub(crate) const DAYS_MAX: usize = 1_000;
@@ -28,13 +28,19 @@ const WEEKDAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 /// 1 January 2050: clock changes after it are not foreseen.
 const HORIZON_S: i64 = 2_524_608_000;
 
+/// Opening hours. A range that ends before it begins goes over midnight.
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Hours"))]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawHours {
+    /// The name by which a queue refers to them.
     pub(super) name: Spanned<String>,
+    /// An IANA time zone, such as `Asia/Shanghai`.
     zone: Spanned<String>,
+    /// The hours of each weekday.
     #[serde(default)]
     open: BTreeMap<Spanned<String>, Spanned<String>>,
+    /// Dates with other hours, at most 1,000.
     #[serde(default)]
     except: BTreeMap<Spanned<String>, Spanned<String>>,
 }

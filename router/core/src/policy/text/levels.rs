@@ -2,16 +2,21 @@
 
 use super::Faults;
 use crate::policy::levels::{AgentLevels, LevelledAgent};
+use crate::policy::spanned::Spanned;
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use serde::Deserialize;
 use tidegate_model::Millis;
-use toml::Spanned;
 
+/// Agents' levels, which change their scores but not whom they may serve (docs/guides/planning/levels.md).
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "AgentLevels"))]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawLevels {
+    /// Score for each level, at most an hour.
     weight: Spanned<String>,
+    /// For each queue, levels by seat; `7-1` is the agent who got seat 7 after one was removed. Not with `spares`. Each level
+    /// in use takes one of a step's eight `prefers`.
     #[serde(default)]
     queue: BTreeMap<String, BTreeMap<String, Spanned<i8>>>,
 }

@@ -22,7 +22,7 @@
 //!   [[queue.step]]
 //!   name = "anyone"
 //! ```
-//! `[[hours]]`, `[[tag]]`, `[[refuse]]` and `[[survey]]` tables say when queues are open, what tags mean and who is asked how it went, `[[order_kind]]` what may become an order (docs/guides/policy.md has every
+//! `[[hours]]`, `[[tag]]`, `[[refuse]]` and `[[survey]]` tables say when queues are open, what tags mean and who is asked how it went, `[[order_kind]]` what may become an order (docs/reference/policy.md has every
 //! field); an optional `[desk]` table says what agents' desks show ([`super::desk`] reads it), and no decision does.
 //! Unknown fields are errors. All faults of the text are reported at once, in order of their lines, as far as it can be read.
 
@@ -43,6 +43,7 @@ use super::check::{PolicyFault, SPAN_MAX};
 use super::desk::{self, RawDesk};
 use super::nearest::nearest;
 use super::{Options, PeakPlan};
+use crate::policy::spanned::Spanned;
 use alloc::string::String;
 use alloc::vec::Vec;
 use faults::Number;
@@ -50,98 +51,150 @@ use queue::{Names, RawQueue, known};
 use serde::Deserialize;
 use tidegate_model::Millis;
 use tidegate_model::policy::{Class, Desk, ONE_Q16, Order, Policy, Refusal, Selection, TagRule};
-use toml::Spanned;
 
 /// Longest policy text, in bytes.
 pub const POLICY_TEXT_BYTES_MAX: usize = 128 * 1024;
 
+/// A routing policy. Times are strings such as `20s`, `5min` or `48h`. Scores are times too.
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Policy"))]
 #[serde(deny_unknown_fields)]
 struct RawPolicy {
+    /// The policy's name.
     name: String,
+    /// Which free agent gets a contact: `longest-idle` (default), `round-robin`, `best-skilled`, `least-skilled`,
+    /// `least-loaded` or `random`.
     #[serde(default)]
     selection: Option<Spanned<String>>,
+    /// What a contact's score counts: its `wait` (default), or the time past its queue's `promise`.
     #[serde(default)]
     order: Option<Spanned<String>>,
+    /// Score for each contact above a queue's `share`. Default: `0s`.
     #[serde(default)]
     share_weight: Option<Spanned<String>>,
+    /// An agent's score for each second of idle time. Default: 0.
     #[serde(default)]
     idle_slope: Option<Spanned<Number>>,
+    /// An agent's score for each skill level or free unit. Default: `1min`.
     #[serde(default)]
     level_weight: Option<Spanned<String>>,
+    /// Score of a contact's preferred agent. Default: `0s`.
     #[serde(default)]
     affinity: Option<Spanned<String>>,
+    /// How long a contact waits for its preferred agent. Default: `30s`.
     #[serde(default)]
     preferred_for: Option<Spanned<String>>,
+    /// Time until an agent who declined, missed or transferred a contact may get it again. Default: `30s`.
     #[serde(default)]
     exclude_for: Option<Spanned<String>>,
+    /// Queues with `closed = "wait"` count only open time towards `overdue_after`, `gives_up_after` and `lasts`.
     #[serde(default)]
     deadlines_in_opening_hours: bool,
+    /// How long a customer's last agent is remembered as the preferred one. Default: `0s`.
     #[serde(default)]
     last_seat_within: Option<Spanned<String>>,
+    /// Closes an inactive conversation, unless it is waiting in a queue. Default: `48h`.
     #[serde(default)]
     idle_close_after: Option<Spanned<String>>,
+    /// The queue of a contact that names none.
     default_queue: Spanned<String>,
+    /// The class of a contact that names none.
     default_class: Spanned<String>,
+    /// The skills that the policy uses.
     #[serde(default)]
     skills: Vec<String>,
+    /// Classes of customers.
     #[serde(default)]
     class: Vec<RawClass>,
+    /// Opening hours.
     #[serde(default)]
     hours: Vec<hours::RawHours>,
+    /// Queues.
     #[serde(default)]
     queue: Vec<RawQueue>,
+    /// Routing by tag.
     #[serde(default)]
     tag: Vec<RawTag>,
+    /// Routing by a task's attributes.
     #[serde(default)]
     route: Vec<route::RawRoute>,
+    /// Refusals by tag.
     #[serde(default)]
     refuse: Vec<RawRefusal>,
+    /// Surveys after a contact.
     #[serde(default)]
     survey: Vec<after::RawSurvey>,
+    /// Kinds of tickets.
     #[serde(default)]
     order_kind: Vec<after::RawOrder>,
+    /// Peak plans.
     #[serde(default)]
     peak_plan: Vec<peak::RawPlan>,
+    /// What agents' desks show.
     #[serde(default)]
     desk: RawDesk,
+    /// Who is better at which queue.
     #[serde(default)]
     agent_levels: Option<levels::RawLevels>,
 }
 
+/// A class of customers, with its priority.
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Class"))]
 #[serde(deny_unknown_fields)]
 struct RawClass {
+    /// The class's name.
     name: String,
+    /// Initial score. Default: `0s`.
     #[serde(default)]
     head_start: Option<Spanned<String>>,
+    /// How fast the score grows with the wait. Default: 1.
     #[serde(default)]
     slope: Option<Spanned<Number>>,
+    /// No AI agent serves it.
     #[serde(default)]
     people_only: bool,
+    /// It skips the entry bot.
     #[serde(default)]
     direct: bool,
+    /// Replaces the queue's value.
     #[serde(default)]
     offer_timeout: Option<Spanned<String>>,
+    /// Replaces the policy's value.
     #[serde(default)]
     idle_close_after: Option<Spanned<String>>,
 }
 
+/// Where a contact with a tag goes.
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Tag"))]
 #[serde(deny_unknown_fields)]
 struct RawTag {
+    /// The tag.
     name: String,
+    /// The queue that it chooses.
     #[serde(default)]
     queue: Option<Spanned<String>>,
+    /// The class that it chooses.
     #[serde(default)]
     class: Option<Spanned<String>>,
 }
 
+/// A tag whose contacts are refused.
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Refusal"))]
 #[serde(deny_unknown_fields)]
 struct RawRefusal {
+    /// The tag.
     tag: String,
+    /// The reason that is recorded.
     reason: String,
+}
+
+/// The JSON Schema of a policy file.
+#[cfg(feature = "schema")]
+pub fn policy_schema() -> schemars::Schema {
+    schemars::schema_for!(RawPolicy)
 }
 
 /// As [`WholePolicy::parse`], with the `[desk]` table.

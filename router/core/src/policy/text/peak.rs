@@ -3,26 +3,36 @@
 use super::faults::{Declared, Faults};
 use super::queue::known;
 use crate::policy::peak::{PeakAction, PeakPlan, PeakRule};
+use crate::policy::spanned::Spanned;
 use alloc::string::String;
 use alloc::vec::Vec;
 use serde::Deserialize;
 use tidegate_model::Millis;
-use toml::Spanned;
 
+/// Rules that apply while the plan is switched on (docs/guides/peak-plans.md).
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "PeakPlan"))]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawPlan {
+    /// The plan's name.
     name: String,
+    /// Its rules.
     #[serde(default)]
     rule: Vec<RawRule>,
 }
 
+/// What happens to a queue's new contacts when the wait is long.
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "PeakRule"))]
 #[serde(deny_unknown_fields)]
 struct RawRule {
+    /// The queue that it watches.
     queue: Spanned<String>,
+    /// The expected wait above which it applies.
     wait_over: Spanned<String>,
+    /// `ai-first`, `overflow`, `callback` or `message`.
     action: Spanned<String>,
+    /// The queue that contacts go to.
     #[serde(default)]
     to: Option<Spanned<String>>,
 }

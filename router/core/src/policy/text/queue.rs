@@ -3,6 +3,7 @@
 use super::faults::{Declared, Faults, Number};
 use super::who;
 use crate::policy::routing::{EVERY_SKILL, QueueRouting, QueueSelection, StepRouting, Unavailable};
+use crate::policy::spanned::Spanned;
 use crate::policy::{AsyncQueue, AutoClose, Workflow};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
@@ -10,112 +11,166 @@ use alloc::vec::Vec;
 use serde::Deserialize;
 use tidegate_model::policy::{Alternative, Closed, Lender, ONE_Q16, Preferred, Queue, Requirement, Selection, SkipIf, Step};
 use tidegate_model::{Level, Millis};
-use toml::Spanned;
 
+/// A queue. At most 64 may set `exclusive`, `interrupted_by`, `per_agent_max` or `quiet_after`, or interrupt others.
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Queue"))]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawQueue {
+    /// The queue's name.
     pub(super) name: Spanned<String>,
+    /// Score of its contacts; it may be negative. Default: `0s`.
     #[serde(default)]
     weight: Option<Spanned<String>>,
+    /// Time for an agent to accept. Default: `20s`.
     #[serde(default)]
     offer_timeout: Option<Spanned<String>>,
+    /// Wrap-up time. Default: `0s`.
     #[serde(default)]
     wrap_up: Option<Spanned<String>>,
+    /// The wait after which a contact ranks above every score.
     #[serde(default)]
     overdue_after: Option<Spanned<String>>,
+    /// The wait after which a contact times out.
     #[serde(default)]
     gives_up_after: Option<Spanned<String>>,
+    /// The most contacts that may wait. Default: 100,000.
     #[serde(default)]
     length_max: Option<u32>,
+    /// Target answer time.
     #[serde(default)]
     promise: Option<Spanned<String>>,
+    /// Its intended percentage of all waiting contacts.
     #[serde(default)]
     share: u8,
+    /// The name of its opening hours.
     #[serde(default)]
     hours: Option<Spanned<String>>,
+    /// What happens outside them: `refuse` (default), `wait` or `overflow`.
     #[serde(default)]
     closed: Option<Spanned<String>>,
+    /// The overflow queue.
     #[serde(default)]
     overflow: Option<Spanned<String>>,
+    /// The expected wait above which new contacts overflow.
     #[serde(default)]
     overflow_wait_over: Option<Spanned<String>>,
+    /// Replaces the policy's value.
     #[serde(default)]
     selection: Option<Spanned<String>>,
+    /// Simultaneous offers, 1 to 50. Default: 1.
     #[serde(default)]
     offer_to: Option<u8>,
+    /// A message this soon after a served contact returns to its queue, class and agent; `0s` turns that off. Default: `2min`,
+    /// or `7d` with `async`.
     #[serde(default)]
     follow_up_within: Option<Spanned<String>>,
+    /// Agents keep conversations without using capacity (docs/guides/conversations.md).
     #[serde(default, rename = "async")]
     is_async: bool,
+    /// With `async`: open time for which a woken conversation waits for its assignee. Default: `2min`, or `8h` for e-mail.
     #[serde(default)]
     assignee_wait: Option<Spanned<String>>,
+    /// With `async`: open time after which an answered contact closes, or `never`. Default: `idle_close_after`.
     #[serde(default)]
     auto_close_after: Option<Spanned<String>>,
+    /// With `async`: e-mail needs no accepting. Default: false.
     #[serde(default)]
     assign_mail: Option<Spanned<bool>>,
+    /// With `async`: replaces `quiet_after` for e-mail.
     #[serde(default)]
     mail_quiet_after: Option<Spanned<String>>,
+    /// With `async`: agents can cover for each other. Default: false.
     #[serde(default)]
     team_access: Option<Spanned<bool>>,
+    /// Usual handle time.
     #[serde(default)]
     takes: Option<Spanned<String>>,
+    /// Earlier queues whose waiting contacts move here.
     #[serde(default)]
     replaces: Vec<String>,
+    /// A contact needs the whole agent.
     #[serde(default)]
     exclusive: bool,
+    /// The queues whose contacts may interrupt this one's.
     #[serde(default)]
     interrupted_by: Vec<Spanned<String>>,
+    /// The most contacts of this queue that an agent has at a time.
     #[serde(default)]
     per_agent_max: Option<u16>,
+    /// The silence after which a contact holds only `quiet_keeps` of its units.
     #[serde(default)]
     quiet_after: Option<Spanned<String>>,
+    /// That percentage. Default: 100.
     #[serde(default)]
     quiet_keeps: Option<Spanned<u8>>,
+    /// Attempts for a callback. Default: 3.
     #[serde(default)]
     callback_attempts: Option<u8>,
+    /// Time between them. Default: `30min`.
     #[serde(default)]
     callback_again_after: Option<Spanned<String>>,
+    /// Agents whom outbound campaigns leave free.
     #[serde(default)]
     pub(super) outbound_reserve: u16,
+    /// Who may serve it, as the wait grows. At most 16.
     #[serde(default)]
     step: Vec<RawStep>,
 }
 
+/// Who may serve a contact, and for how long.
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Step"))]
 #[serde(deny_unknown_fields)]
 struct RawStep {
+    /// The step's name.
     name: String,
+    /// The lowest level of each skill.
     #[serde(default)]
     requires: BTreeMap<Spanned<String>, Spanned<u8>>,
+    /// A skill expression, which applies as well. It may expand to 16 alternatives of 8 skills.
     #[serde(default)]
     who: Option<Spanned<String>>,
+    /// Time until the next step. The last step never ends.
     #[serde(default)]
     lasts: Option<Spanned<String>>,
+    /// `never`, `no-seat`, `no-ready-agent` or `no-free-agent`.
     #[serde(default)]
     skip_if: Option<Spanned<String>>,
+    /// Caps on the levels that the contact itself asks for. 0 drops a skill, and `"*"` means every skill.
     #[serde(default)]
     relax: BTreeMap<Spanned<String>, u8>,
+    /// The lowest score of a preferred agent.
     #[serde(default)]
     preferred_score: Option<u8>,
+    /// Score of the contacts in this step. Default: `0s`.
     #[serde(default)]
     weight: Option<Spanned<String>>,
+    /// Factor for the growth of their score. Default: 1.
     #[serde(default)]
     urgency: Option<Spanned<Number>>,
+    /// Agents who get a higher score. At most 8.
     #[serde(default)]
     prefers: Vec<RawPreferred>,
+    /// Agents who are held back.
     #[serde(default)]
     spares: u16,
+    /// The queue that lends these agents.
     #[serde(default)]
     lender: Option<Spanned<String>>,
+    /// The longest wait in that queue at which it still lends them.
     #[serde(default)]
     lender_waits_under: Option<Spanned<String>>,
 }
 
+/// Agents whom a step prefers.
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Preference"))]
 #[serde(deny_unknown_fields)]
 struct RawPreferred {
+    /// A skill expression.
     who: Spanned<String>,
+    /// Their score.
     weight: Spanned<String>,
 }
 

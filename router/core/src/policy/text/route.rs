@@ -4,6 +4,7 @@
 
 use super::queue::known;
 use super::{Declared, Faults, RawPolicy};
+use crate::policy::spanned::Spanned;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -11,7 +12,7 @@ use alloc::{format, vec};
 use serde::Deserialize;
 use tidegate_model::Level;
 use tidegate_model::limits::{NAME_BYTES_MAX, REQUEST_SKILLS_MAX};
-use toml::{Spanned, Value};
+use toml::Value;
 
 const OPERATORS: [&str; 7] = ["not", "contains", "exists", "over", "at_least", "under", "at_most"];
 
@@ -69,17 +70,31 @@ pub enum Literal {
     Flag(bool),
 }
 
+/// A rule for a task's attributes. The first whose conditions all hold applies (docs/guides/tasks.md).
 #[derive(Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "Route"))]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawRoute {
+    /// The name by which the API addresses it.
     name: Option<Spanned<String>>,
+    /// A condition for each attribute's dotted path.
     #[serde(default)]
+    #[cfg_attr(feature = "schema", schemars(schema_with = "any_table"))]
     when: BTreeMap<Spanned<String>, Value>,
+    /// The queue that it chooses.
     queue: Option<Spanned<String>>,
+    /// The class that it chooses.
     class: Option<Spanned<String>>,
+    /// The skills that it requires, with their levels.
     #[serde(default)]
     skills: BTreeMap<Spanned<String>, i64>,
+    /// The path of an attribute that names one more skill, or a list of them.
     skills_from: Option<String>,
+}
+
+#[cfg(feature = "schema")]
+fn any_table(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
+    schemars::json_schema!({ "type": "object", "additionalProperties": {} })
 }
 
 /// The rules of a policy file that [`WholePolicy::parse`](super::WholePolicy::parse) accepts.
