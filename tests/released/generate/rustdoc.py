@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 # The format that the pinned toolchain writes. It changes with the compiler.
-FORMAT_VERSION = 57
+FORMAT_VERSION = 61
 
 Json = Any
 ItemPath = tuple[str, ...]
