@@ -17,7 +17,7 @@ DIRECTORY = Path(__file__).resolve().parents[2] / "docs/reference"
 RENEW = "cargo build && python3 tests/guides/reference.py target/debug/tidegate"
 GLOBAL_OPTIONS = {"--lang <LANG>", "-h, --help", "-V, --version"}
 # The bounds of an integer's type say nothing about a setting.
-TYPE_MAXIMUM = {"uint8": 2**8 - 1, "uint16": 2**16 - 1, "uint32": 2**32 - 1}
+TYPE_MAXIMUM = {"int8": 2**7 - 1, "uint8": 2**8 - 1, "uint16": 2**16 - 1, "uint32": 2**32 - 1}
 
 
 def output(binary: str, *arguments: str) -> str:
@@ -86,7 +86,7 @@ class Settings:
             return f"{name}, {schema['minimum']} to {schema['maximum']}"
         if "maxLength" in schema:
             return f"{name}, length {schema['minLength']} to {schema['maxLength']}"
-        return f"{name}, from {schema['minimum']}" if schema.get("minimum") else name
+        return f"{name}, from {schema['minimum']}" if schema.get("minimum", 0) > 0 else name
 
     def meaning(self, schema: Schema) -> str:
         inner = self.resolve(self.resolve(schema).get("items", schema))
