@@ -28,7 +28,7 @@ fn run_all(seeds: &Range<u64>) -> impl Iterator<Item = Outcome> {
 #[test]
 fn storms_lose_and_repeat_nothing() {
     let mut sum = Outcome::default();
-    let seeds = seeds(24, 20_000);
+    let seeds = seeds(48, 20_000);
     for outcome in run_all(&seeds) {
         sum.trace = (sum.trace.0 + outcome.trace.0, sum.trace.1 ^ outcome.trace.1);
         sum.links += outcome.links;
