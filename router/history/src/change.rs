@@ -72,6 +72,8 @@ pub(crate) enum What {
     Left,
     /// The tenant has moved to this cell.
     Came,
+    /// An entry that changes no row. Its time can still show that the database belongs to another log.
+    Nothing,
 }
 
 /// Serde would otherwise handle each byte by itself.
@@ -231,6 +233,16 @@ impl Queue {
             self.bytes += change.bytes();
             self.changes.push_back(change);
         });
+        if self.changes.back().is_none_or(|change| change.logged_at != step.at) {
+            self.bytes += size_of::<Change>();
+            self.changes.push_back(Change {
+                tenant: step.tenant,
+                seq: step.seq,
+                logged_at: step.at,
+                at: step.at,
+                what: What::Nothing,
+            });
+        }
         (self.last, self.last_at) = (step.seq, step.at);
         self.limit(QUEUE_BYTES_MAX);
     }

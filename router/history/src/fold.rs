@@ -241,7 +241,7 @@ impl Open {
                 changed.has_jumped = true;
             }
             What::Left => changed.has_left = true,
-            What::Came => {}
+            What::Came | What::Nothing => {}
         }
     }
 

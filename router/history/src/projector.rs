@@ -52,6 +52,13 @@ impl Cursor {
     pub(crate) fn check(self, seq: Seq, at: Timestamp) -> Result<(), Error> {
         if seq <= self.seq && at > self.at { Err(Error::Foreign) } else { Ok(()) }
     }
+
+    /// A restored log may have passed the cursor by the time that it is read, so the last entry alone proves nothing.
+    fn check_queue(self, queue: &Queue) -> Result<(), Error> {
+        self.check(queue.last, queue.last_at)?;
+        let mut stored = queue.changes.iter().take_while(|change| change.seq <= self.seq);
+        stored.try_for_each(|change| self.check(change.seq, change.logged_at))
+    }
 }
 
 pub(crate) struct Projector {
@@ -152,12 +159,7 @@ impl Projector {
         // Nodes that share a database leave the writing to the leader, and keep their backlog in case they become it.
         let writes = matches!(self.shared.pool.database(), Database::Sqlite(_)) || self.handle.leads();
         let cursor = self.cursor.filter(|_| writes).map_or_else(|| self.load(), Ok)?;
-        cursor.check(self.backlog.last, self.backlog.last_at)?;
-        self.backlog
-            .changes
-            .iter()
-            .take_while(|change| change.seq <= cursor.seq)
-            .try_for_each(|change| cursor.check(change.seq, change.logged_at))?;
+        cursor.check_queue(&self.backlog)?;
         self.inbox.set_stored(cursor);
         self.backlog.trim(cursor.seq);
         if !writes || !self.shared.host.has_keys() {
@@ -246,6 +248,8 @@ impl Projector {
 
     pub fn apply(&mut self, db: &mut Db, changes: &[Change]) -> Result<(), Error> {
         let mut by_tenant = BTreeMap::<TenantId, Changed<'_>>::new();
+        let changes = changes.iter().filter(|change| !matches!(change.what, What::Nothing));
+        let count = changes.clone().count();
         for change in changes {
             // A restored shard gives up a tenant whose rows another shard writes by now.
             if matches!(change.what, What::Left) && store::is_written_elsewhere(db, change.tenant, self.number)? {
@@ -275,8 +279,8 @@ impl Projector {
                 inherit(db, change.tenant, open, id)?;
             }
         }
-        self.written += changes.len();
-        let defers_indexing = changes.len() > SMALL && self.shared.is_under_pressure();
+        self.written += count;
+        let defers_indexing = count > SMALL && self.shared.is_under_pressure();
         for (tenant, changed) in by_tenant {
             let changed = Changed { defers_indexing, ..changed };
             let Some(mut open) = self.tenants.remove(&tenant) else { continue };
@@ -385,4 +389,29 @@ fn inherit(db: &mut Db, tenant: TenantId, open: &mut Open, id: ContactId) -> Res
         (contact.account, contact.customer) = earlier;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Entries 11 and up, without outputs.
+    fn silent_entries(times: &[u64]) -> Queue {
+        let mut queue = Queue::at(Seq(10), Timestamp(1_000));
+        for (seq, at) in (11..).zip(times) {
+            queue.push(&Step { tenant: TenantId(1), seq: Seq(seq), at: Timestamp(*at), outputs: &[], entry: &|_| None });
+        }
+        queue
+    }
+
+    #[test]
+    fn a_restored_log_is_noticed_although_it_has_passed_the_cursor_with_entries_that_change_no_row() {
+        let cursor = Cursor { seq: Seq(12), at: Timestamp(2_000), ..Cursor::default() };
+        for own in [&[1_500][..], &[1_500, 2_000], &[1_500, 2_000, 9_000], &[2_000, 2_000, 2_000, 9_000]] {
+            assert_eq!(cursor.check_queue(&silent_entries(own)), Ok(()), "{own:?}");
+        }
+        for restored in [&[9_000][..], &[9_000, 9_000], &[9_000, 9_000, 9_000], &[1_500, 9_000, 9_001, 9_002]] {
+            assert_eq!(cursor.check_queue(&silent_entries(restored)), Err(Error::Foreign), "{restored:?}");
+        }
+    }
 }
