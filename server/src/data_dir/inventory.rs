@@ -103,6 +103,7 @@ impl Inventory {
             let problem = match now.files.get(path) {
                 Some(found) if found >= length => continue,
                 Some(_) => "was cut short",
+                None if kinds::File::of(path).is_some_and(|file| file.loss == Loss::Ignored) => continue,
                 None if now.lacks_webhook(path) || was_deleted(path) => continue,
                 None if path.strip_prefix("audit/").is_some_and(|name| audit::has_expired(&dir.join("audit"), name)) => continue,
                 None => "is missing",
@@ -280,5 +281,23 @@ impl Listed {
         if let Err(error) = refreshed {
             tracing::warn!(%error, "{} cannot be updated", self.dir.join(FILE).display());
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_that_the_node_removes_itself_is_no_loss() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let files = ["documents/tmp-records-2", "documents/log", "policies/a.toml"].map(|name| dir.path().join(name));
+        for file in &files {
+            fs::create_dir_all(file.parent().expect("a parent")).and_then(|()| fs::write(file, "")).expect("written");
+        }
+        Inventory::scan(dir.path(), None).and_then(|list| list.write(dir.path())).expect("listed");
+        files.iter().try_for_each(fs::remove_file).expect("removed");
+        let lost = losses(dir.path()).expect("listed");
+        assert!(matches!(&lost[..], [only] if only.contains("a.toml")), "{lost:?}");
     }
 }
