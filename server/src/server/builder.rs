@@ -177,7 +177,7 @@ impl Builder {
         };
         let secrets = link.as_ref().map(|link| Arc::clone(&link.carrier.secrets));
         // An isolated node would wait for its majority for ever.
-        let mut server = tokio::select! {
+        let (mut server, _starting) = tokio::select! {
             server = Server::assemble_boxed(parts, link, dir, tables) => server?,
             Some(()) = OptionFuture::from(secrets.as_ref().map(|secrets| secrets.restart_needed())) => return Err(anyhow::Error::from(cluster::MustRestart).into()),
         };

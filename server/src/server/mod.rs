@@ -130,6 +130,11 @@ struct FileTables {
     forms: BTreeMap<TenantId, Forms>,
 }
 
+/// Connections wait in the listener's backlog until this is dropped, so that no client sees a half-started server.
+struct Starting {
+    _until_dropped: oneshot::Sender<()>,
+}
+
 /// A running server.
 pub struct Server {
     /// The node's cells.
@@ -177,7 +182,7 @@ impl Server {
             let (link, data_key) = cluster::connect_data_node(membership, dir).await?;
             (wire, parts.secret) = (Some(link), data_key);
         }
-        Self::assemble_boxed(parts, wire, dir, FileTables::default()).await
+        Ok(Self::assemble_boxed(parts, wire, dir, FileTables::default()).await?.0)
     }
 
     #[inline(never)]
@@ -186,7 +191,7 @@ impl Server {
         wire: Option<cluster::Link>,
         dir: &Path,
         tables: FileTables,
-    ) -> BoxFuture<'_, anyhow::Result<Self>> {
+    ) -> BoxFuture<'_, anyhow::Result<(Self, Starting)>> {
         Box::pin(Self::assemble_inner(parts, wire, dir, tables))
     }
 
@@ -195,7 +200,7 @@ impl Server {
         wire: Option<cluster::Link>,
         dir: &Path,
         FileTables { tools, tables, bounds, storage, disk_share, knowledge, forms }: FileTables,
-    ) -> anyhow::Result<Self> {
+    ) -> anyhow::Result<(Self, Starting)> {
         let Parts { listen, cells, cluster, ai, reviews, secret, file, .. } = parts;
         let monitor = JobMonitor::new(wall_ms);
         let jobs = JobRunner::new(&monitor);
@@ -510,9 +515,13 @@ impl Server {
         let shutdown = Box::pin(async {
             let _ = stopped.await;
         });
-        let server =
-            tokio::spawn(listener::serve_with(listener, Arc::clone(&admission), Some(screen), routes, forwarder.clone(), shutdown));
-        Ok(Self {
+        let serve = listener::serve_with(listener, Arc::clone(&admission), Some(screen), routes, forwarder.clone(), shutdown);
+        let (starting, started) = oneshot::channel();
+        let server = tokio::spawn(async {
+            let _dropped = started.await;
+            serve.await
+        });
+        let assembled = Self {
             cells,
             authority,
             address,
@@ -537,7 +546,8 @@ impl Server {
             wire,
             stop,
             server,
-        })
+        };
+        Ok((assembled, Starting { _until_dropped: starting }))
     }
 
     /// Resolves when an operator asks for a drain over the API, or when the node must be started again. [`Self::drain`] then says why.

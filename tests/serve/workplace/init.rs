@@ -1,12 +1,15 @@
 //! `tidegate init`, and the notice that sets a demonstration apart from an installation.
 
 use super::{PASSWORD, Site, ask, get, ok, text};
-use crate::support::node::{Node, Serve};
+use crate::support::node::{Node, PATIENCE, Serve};
 use crate::support::run::tidegate;
 use serde_json::{Value, json};
 use std::fs;
+use std::io::{Read, Write};
+use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
+use std::time::Instant;
 
 const PAGES: [&str; 7] = ["/", "/chat/", "/chat/?inbox=shop&embed=x", "/desk/", "/wall/", "/sign-in/", "/console/"];
 
@@ -66,6 +69,24 @@ fn a_new_installation_is_empty_and_closed_and_its_link_works_once() {
     ok(&node, token.trim(), "DELETE", &format!("users/{login}"), Value::Null);
     node.kill();
     first(&start(), code, "eve").problem(401, "sign-in-refused");
+}
+
+#[test]
+fn the_first_request_that_a_new_installation_takes_finds_its_inbox() {
+    let home = tempfile::tempdir().expect("a directory");
+    let port = tidegate_harness::lease_ports(1);
+    tidegate(["init", path(home.path()), "--port", &port.to_string()]).ends(0, &[]);
+    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_tidegate"));
+    command.args(["serve", "--config"]).arg(home.path().join("tidegate.toml"));
+    let _node = Serve { command }.spawn();
+    // No pause between the attempts, so that the request is there as soon as the port is open.
+    let began = Instant::now();
+    let mut attempts = std::iter::from_fn(|| (began.elapsed() < PATIENCE).then(|| TcpStream::connect(("127.0.0.1", port))));
+    let mut socket = attempts.find_map(Result::ok).expect("the port opens");
+    socket.write_all(b"GET /v1/web/inbox?inbox=support HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n").expect("sent");
+    let mut response = String::new();
+    socket.read_to_string(&mut response).expect("a response");
+    assert!(response.starts_with("HTTP/1.1 200"), "{response}");
 }
 
 #[test]
