@@ -1,19 +1,23 @@
 //! One tenant at a steady rate of contacts, without sockets or agents: whether the history keeps up, and what its writer costs.
 //!
-//! A contact is a new customer's messages and their leaving. Each line of output covers ten seconds. The data goes to `TMPDIR`.
+//! A contact is a new customer's messages and their leaving. Each line of output covers ten seconds. At the end, a report and a
+//! search are timed. The data goes to `TMPDIR`.
 //!
 //! `cargo bench -p tidegate-benches --bench history -- RATE SECONDS MESSAGES [POSTGRES_URL]`; by default 3900, 30 and 6, on SQLite.
 
 use futures_util::stream::{self, StreamExt};
 use std::fs;
+use std::io::{Read, Write};
+use std::net::TcpStream;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 use tidegate_matcher::allocator::LargeTables;
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::output::Outcome;
 use tidegate_model::port::Ingress;
 use tidegate_model::{AccountId, ConversationId, CustomerId, EventId, TenantId};
+use tidegate_router::auth::Role;
 use tidegate_router::node::NodeHandle;
 use tidegate_server::Server;
 use tokio::time::{Instant, sleep_until};
@@ -29,6 +33,7 @@ const POLICY: &str = "name = 'shop'\ndefault_queue = 'shop'\ndefault_class = 're
 /// Customers who are served at the same time. Beyond that, arrivals wait and the rate falls.
 const AT_ONCE: usize = 1_024;
 const PERIOD: Duration = Duration::from_secs(10);
+const TOKEN: &str = "token-of-the-history-benchmark-0123456789";
 
 /// Says whether every input was taken.
 async fn visit(node: &NodeHandle, number: u64, messages: u64) -> bool {
@@ -108,6 +113,24 @@ async fn run(node: &NodeHandle, rate: u64, seconds: u64, messages: u64) {
     tokio::join!(load, report);
 }
 
+/// Sends a request five times, and prints how long each response took.
+fn time_request(address: &str, name: &str, path: &str) {
+    let request = format!("GET /v1/tenants/1/{path} HTTP/1.0\r\nAuthorization: Bearer {TOKEN}\r\n\r\n");
+    let times = [(); 5].map(|()| {
+        let began = Instant::now();
+        let mut response = String::new();
+        let mut socket = TcpStream::connect(address).expect("a connection");
+        socket.write_all(request.as_bytes()).and_then(|()| socket.read_to_string(&mut response)).expect("a response");
+        assert_eq!(response.split(' ').nth(1), Some("200"), "{response}");
+        began.elapsed()
+    });
+    println!("{name}: {times:.0?}");
+}
+
+fn wall_ms() -> u128 {
+    UNIX_EPOCH.elapsed().expect("a clock").as_millis()
+}
+
 fn main() {
     let arguments: Vec<String> = std::env::args().skip(1).filter(|argument| !argument.starts_with('-')).collect();
     let number = |at: usize, default: u64| arguments.get(at).map_or(default, |text| text.parse().expect("a number"));
@@ -117,8 +140,16 @@ fn main() {
     fs::write(&file, format!("data_dir = 'data'\nretain_gib = 1\n{database}{TENANT_TABLE}")).expect("written");
     fs::write(home.path().join("policy.toml"), POLICY).expect("written");
     tokio::runtime::Runtime::new().expect("a runtime").block_on(async {
-        let server = Server::builder().config_file(file).listen("127.0.0.1:0").start().await.expect("it starts");
-        run(server.cells.of(TENANT), number(0, 3_900), number(1, 30), number(2, 6)).await;
+        let builder = Server::builder().config_file(file).listen("127.0.0.1:0").admin_token("bench", Role::Admin, TOKEN);
+        let server = builder.start().await.expect("it starts");
+        let seconds = number(1, 30);
+        let fifth_ms = u128::from(seconds) * 200;
+        let from_ms = wall_ms() + 2 * fifth_ms;
+        run(server.cells.of(TENANT), number(0, 3_900), seconds, number(2, 6)).await;
+        let address = server.base().replace("http://", "");
+        let report = format!("reports/queues?from_ms={from_ms}&to_ms={}", from_ms + fifth_ms);
+        time_request(&address, "a report on the middle fifth", &report);
+        time_request(&address, "a search for one order", "history?q=12345");
         server.drain().await.expect("it drains");
     });
 }
