@@ -13,12 +13,6 @@ use crate::suites::{self, END_TO_END};
 pub const NODES: &str = "binary_id(=tidegate::integration) & test(/^(api|compat|demo|drill|product|security|serve|tutorials|voice)::/) - test(/^serve::(cluster|shards)::/)";
 pub const CLUSTER: &str = "package(tidegate) & test(/^serve::(cluster|shards)::/)";
 pub const BROWSER: &str = "package(tidegate-browser)";
-/// Tests that only use a node's address. The others use what each node has for itself: its directory, metrics, audit log and replays.
-pub const BALANCED: &str = "(package(tidegate-browser) | package(tidegate) & test(/^(api::(document|platform)|security::people|serve::\
-    (ai|identity|look_ahead|models|resources::(agents|queues)|tasks|tenancy::(changes|grants)|webhooks|wechat))::/)) \
-    - test(/::survival::|over_http_alone|counted_once|stops_nobody_else|people_sign_in|when_the_token_expires|while_nothing_is_decided/) \
-    - test(/^(journey|workforce)::|^settings::(people_and_answers|every_tab)|^console::a_supervisor_steps_into|a_task_starts_at_its_time/) \
-    - test(/^controls::workforce::|^ai_replay::nightly::/)";
 pub const FUZZ: &str = "package(tidegate-fuzz)";
 pub const UPGRADE: &str =
     "package(tidegate) & test(/^serve::(clients::compat|cluster::rolling|cluster::records|shards::upgrade)::nightly::/)";
@@ -37,6 +31,28 @@ const CHILD: &str = "test(/::the_node_that_is_killed$/)";
 
 fn any<T: AsRef<str>>(filters: impl IntoIterator<Item = T>) -> String {
     filters.into_iter().fold("(none()".to_owned(), |all, filter| format!("{all} | ({})", filter.as_ref())) + ")"
+}
+
+/// The part `balanced`: tests that know a node only by its address.
+pub(crate) fn balanced() -> String {
+    const TESTS: &str = "package(tidegate-browser) | package(tidegate) & test(/^(api::(document|platform)|security::people|serve::\
+        (ai|identity|look_ahead|models|resources::(agents|queues)|tasks|tenancy::(changes|grants)|webhooks|wechat))::/)";
+    /// These use something that each node has for itself.
+    const OF_ONE_NODE: [&str; 6] = [
+        // Its metrics.
+        "over_http_alone|counted_once",
+        // Its audit log.
+        "people_sign_in|^settings::people_and_answers|^console::a_supervisor_steps_into",
+        // Its data directory.
+        "::survival::|when_the_token_expires|a_task_starts_at_its_time",
+        // The thread that applies its log, which the test stalls.
+        "while_nothing_is_decided",
+        // Its limit of one AI replay at a time.
+        "^ai_replay::nightly::",
+        // The directory and the first link of `tidegate init`.
+        "^journey::",
+    ];
+    format!("({TESTS}) - test(/{}/)", OF_ONE_NODE.join("|"))
 }
 
 /// The test binaries of plain `cargo test`, without the tests that need a peer.

@@ -54,14 +54,12 @@ window.fetch = async (...request) => {
   const [ticket, method, view] = [{}, request[0].method ?? "GET", viewOf()];
   const callCommand = method === "POST" && request[0].url.includes("/v1/desk/calls/") && request[0].clone();
   const buttons = callCommand && callButtons();
-  // The node gives a closed conversation's files only to its last assignee, and the page finds that out by asking.
-  const isPreviewFile = request[0].url?.includes("/v1/desk/files/") && document.querySelector(".thread[data-phase=preview]");
   if (!isPolling) pending.add(ticket);
   try {
     const response = await plainFetch(...request);
     if (response.headers.get("content-type")?.includes("event-stream")) return response;
     const [body, path] = [await response.clone().text(), new URL(response.url).pathname];
-    const isExpected = (isPreviewFile && body.includes("/problems/unknown-file")) || state?.refusals.some((type) => body.includes(`"/problems/${type}"`));
+    const isExpected = state?.refusals.some((type) => body.includes(`"/problems/${type}"`));
     if (NOT_UNDERSTOOD.includes(response.status) && !isExpected) note(`${response.status} ${method} ${path} ${body}`);
     if (state && method !== "GET" && !/\/(edit|validate|form-preview|test)$/.test(path) && state.saved[view] !== true) state.saved[view] = response.ok || body;
     if (response.ok && method === "POST" && /\/desk\/lines\/.+\/calls$/.test(path)) {
