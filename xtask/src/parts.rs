@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 
-use crate::filters::{self, BALANCED, BROWSER, CLUSTER, FUZZ, MODEL_SERVER, NODES, PRODUCT, SPEECH, STALE_LEADER, UPGRADE};
+use crate::filters::{self, BROWSER, CLUSTER, FUZZ, MODEL_SERVER, NODES, PRODUCT, SPEECH, STALE_LEADER, UPGRADE};
 use crate::process::Run;
 use crate::{checks, guides, lint, operations, packages, pages, peers, python, releases, suites};
 
@@ -175,7 +175,7 @@ pub const PARTS: &[Part] = &[
     long("speech", 5, "voice media", "a spoken call with piper and whisper-tiny", Nextest(|| SPEECH.into(), suites::speech)),
     long("product", 45, "tidegate server node api history people channels email core", "random users on the whole product: many weeks and one year", Nextest(|| PRODUCT.into(), |mut nextest| nextest.run())),
     long("repeat", 60, "tidegate server browser harness", "the parts nodes, cluster and browser several times in a row", Work::Tests(suites::repeat)),
-    long("balanced", 40, "api channels server node cluster console email", "the API, channel and browser tests with each request sent to a random node of three", Nextest(|| BALANCED.into(), suites::balanced)),
+    long("balanced", 40, "api channels server node cluster console email", "the API, channel and browser tests with each request sent to a random node of three", Nextest(filters::balanced, suites::balanced)),
     long("fuzz-timed", 20, "fuzz model core journal wire channels exchange email voice media", "each fuzz target for a fixed time with a fresh seed; a long run of audited inputs", Nextest(|| FUZZ.into(), suites::fuzz_timed)).reading(Crates),
     long("fuzz-asan", 50, "fuzz", "coverage-guided fuzzing under AddressSanitizer", Work::Tests(suites::fuzz_asan)).reading(Crates),
     long("asan", 5, "matcher", "the matcher's tests under AddressSanitizer", Work::Tests(suites::asan)).reading(Crates),
@@ -199,7 +199,7 @@ pub const PARTS: &[Part] = &[
     long("stale-leader", 25, "cluster replica", "leaders are paused for five seconds and resumed", Nextest(|| STALE_LEADER.into(), suites::stale_leader)),
     long("contract-deep", 60, "api channels http", "Schemathesis with random requests and sequences of them", Check(|| checks::contract(Some(400)))),
     long("model-server", 5, "model-client", "the language model client against a real llama.cpp", Nextest(|| MODEL_SERVER.into(), suites::model_server)).reading(Crates),
-    long("package", 30, "tidegate", "builds, lints, unpacks and starts the Debian package", Check(checks::package)),
+    long("package", 45, "tidegate", "builds the tarball, the Debian package and the wheel of a release, and runs each", Check(checks::package)),
     long("install", 50, "tidegate", "the demo and the tutorials, installed from Git, the crates and the .deb", Check(packages::install)).reading(Everything),
     long("wheel", 10, "python", "pip installs the Python package in a clean environment, where its tests pass", Work::Tests(python::wheel)),
     long("counts", 10, "tidegate server sim core matcher channels history cell replica wire", "instructions, page faults, system calls, syncs and sends stay within their budgets", Check(checks::counts)),
