@@ -1,6 +1,6 @@
 //! What can be looked up after an erasure, and what it leaves in other customers' threads.
 
-use super::{ADMIN, change, create};
+use super::{ADMIN, change, contact, create, read};
 use crate::serve::cluster::stand::Stand;
 use crate::serve::configured::Site;
 use crate::serve::erased::lists_of;
@@ -62,6 +62,36 @@ fn nothing_leads_to_an_erased_customer_in_a_cluster() {
     let stand = Stand::new();
     let (leader, admin) = (stand.leader(), fs::read_to_string(stand.token_file()).expect("a token"));
     check_that_nothing_leads_to_an_erased_customer(&[1, 2, 3].map(|step| stand.node((leader + step) % 3)), admin.trim());
+}
+
+#[test]
+fn an_erased_conversation_does_not_erase_whoever_takes_its_address_afterwards() {
+    let site = Site::new();
+    let node = site.start();
+    let erase = |conversation: &str| post(&node, ADMIN, &format!("~/conversations/{conversation}/erase"), json!({}));
+    let waiting = create(&node, json!({ "name": "Saved before" }));
+    let addresses = ["new@example.com", "edited@example.com", "+12125550147"];
+    let erased = addresses.map(|address| {
+        create(&node, if address.contains('@') { json!({ "emails": [address] }) } else { json!({ "phones": [address] }) });
+        let conversation = contact(&node, address);
+        assert_eq!(erase(&conversation).json()["removed"]["customer_records"], 1);
+        conversation
+    });
+
+    // The next holders are a new record, an edited one, and somebody who is not saved.
+    let records = [create(&node, json!({ "emails": [addresses[0]] })), waiting];
+    change(&node, "PATCH", &records[1], json!({ "emails": [addresses[1]] }));
+    let later = addresses.map(|address| contact(&node, address));
+    for conversation in &erased {
+        erase(conversation).problem(404, "unknown-customer");
+        post(&node, ADMIN, &format!("~/customers/{conversation}/erase"), json!({})).problem(404, "unknown-customer");
+    }
+    for (record, address) in records.iter().zip(addresses) {
+        assert_eq!(read(&node, &format!("/{record}"))["emails"], json!([address]));
+    }
+    for conversation in &later {
+        assert_eq!(erase(conversation).json()["conversations"], json!([conversation]));
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

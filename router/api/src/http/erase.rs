@@ -385,8 +385,9 @@ impl Request<'_> {
         }
         // A conversation that may be an earlier holder's goes alone, because it does not name the present one.
         let mut alone = None;
-        if let Some((conversation, plan)) = named.zip(plan.as_ref()) {
-            alone = api.directory(id)?.may_be_anothers(plan, conversation).await.map_err(to_problem)?.then_some(conversation);
+        if let (Some(conversation), Some(customer), Some(plan)) = (named, &customer, &plan) {
+            let is_doubtful = api.directory(id)?.may_be_anothers(customer, plan, conversation).await.map_err(to_problem)?;
+            alone = is_doubtful.then_some(conversation);
         }
         if alone.is_some() {
             customer = None;

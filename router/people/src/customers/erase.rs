@@ -175,8 +175,16 @@ impl Directory<'_> {
     }
 
     /// Whether a conversation may be another holder's than the plan's customer's. One that is erased no longer tells whose it was.
-    pub async fn may_be_anothers(&self, plan: &ErasurePlan, conversation: ConversationId) -> Result<bool, Error> {
-        Ok(plan.spares(conversation) || !plan.0.divided.is_empty() && !self.has_key(conversation).await?)
+    pub async fn may_be_anothers(
+        &self,
+        customer: &Customer,
+        plan: &ErasurePlan,
+        conversation: ConversationId,
+    ) -> Result<bool, Error> {
+        if plan.spares(conversation) || self.has_key(conversation).await? {
+            return Ok(plan.spares(conversation));
+        }
+        Ok(!plan.0.divided.is_empty() || self.may_have_come_after(customer, conversation).await?)
     }
 
     /// The conversations that an erasure will reach. With `ends_contacts`, their calls are ended first, and log their records.

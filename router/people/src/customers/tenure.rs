@@ -1,7 +1,7 @@
 //! Who had an identity, and when. A number or an address may pass from one customer to another, and each keeps their own conversations.
 
 use super::index::Handle;
-use super::{Customer, Details, Directory};
+use super::{Customer, Details, Directory, Record};
 use crate::error::Error;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -163,6 +163,24 @@ impl Directory<'_> {
             0 if times.iter().all(|at_ms| *at_ms >= tenure.doubtful_before_ms) => Share::Nothing,
             _ => Share::Uncertain,
         })
+    }
+
+    /// Whether an erased conversation may lead to this customer only because they have taken its number or address since. An erased
+    /// holder leaves no record, so only records that were already as they are now vouch for it, as after an erasure that was cut short.
+    pub(super) async fn may_have_come_after(&self, customer: &Customer, conversation: ConversationId) -> Result<bool, Error> {
+        if self.handles(customer).contains(&Handle::Conversation(conversation)) {
+            return Ok(false);
+        }
+        let mut last_erased_ms = None;
+        self.each_item(conversation, |item| last_erased_ms = last_erased_ms.max(item.is_erased().then_some(item.at.0))).await?;
+        let Some(last_ms) = last_erased_ms else { return Ok(false) };
+        if !customer.is_saved() {
+            return Ok(self.newest_conversation(customer).await?.is_some());
+        }
+        let is_later = |record: &Record| {
+            record.saved_at_ms() > Some(last_ms) || record.details.held.iter().any(|held| held.since_ms > last_ms)
+        };
+        Ok(customer.records.iter().any(is_later))
     }
 
     /// When a customer id left its holders, in milliseconds.
