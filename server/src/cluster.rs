@@ -101,6 +101,15 @@ impl Service for Guarded {
     }
 }
 
+/// Stands in for a service until that has started.
+struct NotStarted;
+
+impl Service for NotStarted {
+    fn serve(&self, _: NodeId, _: Request) -> BoxFuture<Result<Vec<u8>, Refused>> {
+        Box::pin(std::future::ready(Err(Refused::Busy)))
+    }
+}
+
 /// How long a restored or converted node looks for others that run without it.
 const MEMBERS_WITHIN: Duration = Duration::from_secs(2);
 /// The pause between two look-ups of a node that is not connected.
@@ -372,6 +381,10 @@ async fn start_transport(membership: &Membership, data: Option<(&Path, &data_key
         let _entered = consensus.enter();
         let wire = NodeWire::start(config, listen).context("the cluster port")?;
         let secrets = Secrets::new(wire.clone(), membership, data);
+        if data.is_some() {
+            // A node without this service passes for one without a history, and a new node would not wait for its copy.
+            wire.serve(ServiceId::History, Arc::new(NotStarted));
+        }
         wire.allow(allowed(membership));
         (wire, secrets)
     };

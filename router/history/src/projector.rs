@@ -301,18 +301,23 @@ impl Projector {
         self.store(&mut queue)?;
         read.map_err(Error::Unavailable)?;
         let Some(gap) = gap else { return Ok(()) };
-        let mut is_copied = false;
+        let mut copy = PeerCopy::Nowhere;
         if let Database::Sqlite(_) = self.shared.pool.database() {
             self.patiently(|this| {
-                let copy = this.shared.copy_from_peer(this.cell, this.copies, cursor, gap.seq)?;
+                copy = this.shared.copy_from_peer(this.cell, this.copies, cursor, gap.seq)?;
                 if copy == PeerCopy::Failed {
                     return Err(Error::Unavailable("it must be copied from another node, which has not succeeded yet".into()));
                 }
-                is_copied = copy == PeerCopy::Done;
                 Ok(copy != PeerCopy::Later)
             })?;
         }
-        if is_copied {
+        if copy == PeerCopy::Later {
+            tracing::warn!(
+                "no other node has offered its history in time, so this node lacks the messages from before its log; once the others \
+                 run, stop it, move its history/ away and start it again"
+            );
+        }
+        if copy == PeerCopy::Done {
             let copied = self.load()?;
             self.inbox.set_stored(copied);
         } else {
