@@ -20,18 +20,30 @@ async fn levels_are_proposed_approved_explained_and_undone() {
     browser.press_when_ready("#approve-levels").await;
     browser.until(&shows("#levels-in-force", "Agents with levels")).await;
 
-    // Contacts keep arriving. This finds one whose agent was chosen under the levels.
+    // An agent with a level gets room for one more chat, and so gets one from the overloaded queue at once.
     let token = address.split_once("#token=").expect("a token").1.split('&').next().unwrap_or_default();
     let find = format!(
-        "const get = async (path) => (await fetch(`/v1/tenants/1/${{path}}`, {{ headers: {{ authorization: 'Bearer {token}' }} }})).json();
-         const look = async () => {{
-           for (const {{ contact }} of (await get('history?max=12')).contacts ?? []) {{
-             const {{ looks = [] }} = await get(`contacts/${{contact}}/explanation`);
-             if (looks.some((look) => look.candidates.some((agent) => 'level' in agent))) return void (window.levelled = contact);
-           }}
-           setTimeout(look, 500);
+        "const headers = {{ authorization: 'Bearer {token}', 'content-type': 'application/json' }};
+         const api = async (path, request) => {{
+           const response = await fetch(`/v1/tenants/1/${{path}}`, {{ headers, ...request }});
+           if (!response.ok) throw new Error(`${{path}}: ${{await response.text()}}`);
+           return response.json();
          }};
-         look();"
+         const rows = [...document.querySelectorAll('#levels-agents tr')].map((row) => [...row.cells].map((cell) => cell.textContent));
+         const [, name] = rows.find((row) => row[0] === 'Orders' && row.at(-1) !== '0');
+         const next = async () => {{
+           const {{ seat }} = (await api('agents')).agents.find((agent) => agent.name === name);
+           const theirs = async () => (await api(`contacts?agent=${{seat}}&queue=orders`)).contacts.map(({{ contact }}) => contact);
+           const earlier = await theirs();
+           const agent = await api(`agents/${{seat}}`);
+           await api(`agents/${{seat}}`, {{ method: 'PUT', body: JSON.stringify({{ ...agent, units: agent.units + 1 }}) }});
+           for (;;) {{
+             const contact = (await theirs()).find((contact) => !earlier.includes(contact));
+             if (contact) return contact;
+             await new Promise((resume) => setTimeout(resume, 200));
+           }}
+         }};
+         next().then((contact) => (window.levelled = contact), (error) => document.body.append(String(error)));"
     );
     browser.run(&find, vec![]).await;
     browser.until("window.levelled").await;
