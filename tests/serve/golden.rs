@@ -1,4 +1,4 @@
-//! Golden nodes: the log, watermark and snapshot that versions 1, 5, 7 and 10 left behind after two hours of the demo.
+//! Golden nodes: the log, watermark and snapshot that versions 1, 5, 7, 10 and 11 left behind after two hours of the demo.
 //!
 //! A later version must start on them, decide what was decided then, and go on. Each `tests/golden/v*/node` was written by
 //! `tidegate demo --hours 7-9 --dir`, stopped, and packed; `replay.json` is what `tidegate replay --json` said then. A change
@@ -23,11 +23,12 @@ use crate::support::sip::until;
 use serde_json::Value;
 use std::path::Path;
 
-const GOLDEN: [(u32, &str); 4] = [
+const GOLDEN: [(u32, &str); 5] = [
     (1, include_str!("../golden/v1/node/replay.json")),
     (5, include_str!("../golden/v5/node/replay.json")),
     (7, include_str!("../golden/v7/node/replay.json")),
     (10, include_str!("../golden/v10/node/replay.json")),
+    (11, include_str!("../golden/v11/node/replay.json")),
 ];
 
 fn replay(dir: &Path) -> Value {
@@ -35,7 +36,7 @@ fn replay(dir: &Path) -> Value {
 }
 
 /// Each golden node in a directory of its own, with what `replay` said of it.
-fn golden() -> [(u32, tempfile::TempDir, Value); 4] {
+fn golden() -> [(u32, tempfile::TempDir, Value); 5] {
     GOLDEN.map(|(version, then)| {
         let dir = tempfile::tempdir().expect("a temporary directory");
         unpack(version, dir.path());

@@ -17,6 +17,7 @@ pub const WEBHOOK: &str = "/v1/tenants/1/webhooks/1";
 const FORMAT_1: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-1");
 const FORMAT_2: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-2");
 const FORMAT_3: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-3");
+const FORMAT_4: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-4");
 
 /// What the recording binary said about its data.
 #[derive(Default, Serialize, Deserialize)]
@@ -84,6 +85,16 @@ async fn format_3_opens_on_one_node() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn format_3_opens_on_a_cluster() {
     read_back(Path::new(FORMAT_3), "cluster").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn format_4_opens_on_one_node() {
+    read_back(Path::new(FORMAT_4), "node").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn format_4_opens_on_a_cluster() {
+    read_back(Path::new(FORMAT_4), "cluster").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

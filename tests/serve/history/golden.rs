@@ -111,3 +111,8 @@ async fn the_recorded_history_is_read_back() {
 async fn the_recorded_history_of_schema_5_is_read_back() {
     read_back(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/history-2/node.tar.gz"), 5).await;
 }
+
+#[tokio::test]
+async fn the_recorded_history_of_schema_6_is_read_back() {
+    read_back(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/history-3/node.tar.gz"), 6).await;
+}

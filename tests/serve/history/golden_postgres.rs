@@ -86,3 +86,8 @@ async fn the_recorded_postgres_history_is_read_back() {
 async fn the_recorded_postgres_history_of_schema_5_is_read_back() {
     read_back(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/postgres-2/node.tar.gz"), 5).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_recorded_postgres_history_of_schema_6_is_read_back() {
+    read_back(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/postgres-3/node.tar.gz"), 6).await;
+}
