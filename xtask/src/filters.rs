@@ -38,13 +38,15 @@ pub(crate) fn balanced() -> String {
     const TESTS: &str = "package(tidegate-browser) | package(tidegate) & test(/^(api::(document|platform)|security::people|serve::\
         (ai|identity|look_ahead|models|resources::(agents|queues)|tasks|tenancy::(changes|grants)|webhooks|wechat))::/)";
     /// These use something that each node has for itself.
-    const OF_ONE_NODE: [&str; 6] = [
+    const OF_ONE_NODE: [&str; 7] = [
         // Its metrics.
         "over_http_alone|counted_once",
         // Its audit log.
         "people_sign_in|^settings::people_and_answers|^console::a_supervisor_steps_into",
         // Its data directory.
         "::survival::|when_the_token_expires|a_task_starts_at_its_time",
+        // Its history file, into which the test writes past weeks.
+        "^controls::workforce::|^workforce::nightly::a_week_is_planned",
         // The thread that applies its log, which the test stalls.
         "while_nothing_is_decided",
         // Its limit of one AI replay at a time.
