@@ -567,7 +567,14 @@ pub(super) fn link(ready: &Ready, tenant: TenantId, key: Key) {
 /// The contact whose beginning gave item `n`: from the transcript, so that a repetition hears the same.
 pub(super) async fn begun(api: &Api, tenant: TenantId, conversation: ConversationId, n: u32) -> Result<Option<ContactId>, Problem> {
     // Its data, its queue and a peak plan's offer may follow the beginning.
-    let items = api.node(tenant).transcript(tenant, conversation, n.saturating_sub(4), 4).await;
+    let node = api.node(tenant);
+    let read = || node.transcript(tenant, conversation, n.saturating_sub(4), 4);
+    let mut items = read().await;
+    // A node that is behind its leader passes the outcome on before it has the items.
+    if !items.as_ref().is_ok_and(|items| items.last().is_some_and(|last| last.n >= n)) {
+        node.catch_up(tenant).await.map_err(|error| Problem::of_port(&error))?;
+        items = read().await;
+    }
     let items = items.map_err(|error| Problem::of_port(&error))?;
     let contact = |item: &TranscriptItem| match item.item {
         Item::Began { contact } if item.n <= n => Some(contact),
