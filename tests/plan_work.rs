@@ -238,3 +238,44 @@ fn equal_days_get_equal_agents_and_the_margin_has_its_cost() {
         found["totals"]
     );
 }
+
+/// Hourly contacts from 09:00 to 17:00 up to Sunday, 10 January 2027: 100 at an AHT of 300 s, except on some days before that.
+fn hourly(dir: &tempfile::TempDir, days: i64, unusual: &[(i64, f64, u32)]) -> String {
+    let mut text = "start,calls,aht\n".to_owned();
+    for age in (0..days).rev() {
+        let date = jiff::civil::date(2027, 1, 10) - jiff::Span::new().days(age);
+        let (_, factor, aht_s) = unusual.iter().find(|day| day.0 == age).unwrap_or(&(0, 1.0, 300));
+        text.extend((9..17).map(|hour| format!("{date} {hour:02}:00,{:.0},{aht_s}\n", factor * (95 + age * hour % 11) as f64)));
+    }
+    let file = dir.path().join("hourly.csv");
+    std::fs::write(&file, text).expect("written");
+    file.display().to_string()
+}
+
+#[test]
+fn the_handle_time_of_an_incident_or_a_sale_stays_out_of_ordinary_days() {
+    let dir = tempfile::tempdir().expect("a directory");
+    for incident in [(6, 3.0, 150), (6, 2.5, 370), (13, 4.0, 900), (6, 1.0, 900)] {
+        let monday = &answer("forecast", &hourly(&dir, 70, &[incident]), &["--days", "1"])["series"][0]["days"][0];
+        assert_near(&monday["aht_s"], 300.0, 3.0);
+    }
+    let events = dir.path().join("events.csv").display().to_string();
+    std::fs::write(&events, "ds,event\n2027-01-04,sale\n2027-01-18,sale\n").expect("written");
+    let found = answer("forecast", &hourly(&dir, 70, &[(6, 2.5, 480)]), &["--days", "8", "--events", &events]);
+    assert_near(&found["series"][0]["days"][0]["aht_s"], 300.0, 3.0);
+    assert_near(&found["series"][0]["days"][7]["aht_s"], 480.0, 20.0);
+}
+
+#[test]
+fn two_weeks_of_history_leave_out_an_incident_and_show_how_days_vary() {
+    let dir = tempfile::tempdir().expect("a directory");
+    for incident in [(6, 4.0, 300), (13, 3.0, 300), (6, 0.2, 300)] {
+        let found = answer("forecast", &hourly(&dir, 14, &[incident]), &["--days", "1"]);
+        assert_near(&found["series"][0]["days"][0]["expected"], 800.0, 40.0);
+        assert!(found["notes"].to_string().contains("incidents"), "{}", found["notes"]);
+    }
+    let varied: Vec<_> = (0..7).map(|age| (age, if age % 2 == 0 { 1.3 } else { 0.7 }, 300)).collect();
+    let found = answer("forecast", &hourly(&dir, 14, &varied), &["--days", "1"]);
+    let band = &found["series"][0]["days"][0]["quantiles"];
+    assert!(band["q05"].as_f64() < Some(800.0) && band["q95"].as_f64() > Some(1_040.0), "both Mondays: {band}");
+}

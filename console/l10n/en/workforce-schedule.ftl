@@ -129,6 +129,7 @@ people-count = { $count ->
     [one] One person
    *[other] { $count } people
   } can be scheduled.
+keep-shifts = Keep the existing shifts, and only add to them
 build = Build the schedule
 building = Building the schedule
 

@@ -117,6 +117,7 @@ type-summary = { $name }：{ $length } 小时，{ $starts } 开始
 rule-rest = 班次之间至少休息 { $hours } 小时
 rule-shifts = 每周最多 { $count } 个班次
 people-count = { $count } 人参与排班。
+keep-shifts = 保留现有班次，只增加新班次
 build = 生成班表
 building = 正在生成班表
 

@@ -279,7 +279,7 @@ fn forecast(request: &Forecast, table: &mut Table, crew: &dyn Crew) -> Result<Ve
         let own = work.get(&series.id).cloned().unwrap_or_default();
         let cells: BTreeMap<&str, String> =
             Work::COLUMNS.into_iter().zip(own.cells()).filter(|(_, text)| !text.is_empty()).collect();
-        let aht = AhtModel::fit(&handled, series.step_s, first);
+        let aht = AhtModel::fit_with_events(&handled, &series, &events, first);
         for ((day, expected), quantiles) in ahead.paths.days.iter().zip(&ahead.expected).zip(&ahead.quantiles) {
             for (interval, (offered, [q05, q25, q50, q75, q95])) in expected.iter().zip(quantiles).enumerate() {
                 let start = series.at(*day, interval);

@@ -1,8 +1,14 @@
 //! Average handle time (AHT) by weekday and interval: a recent level times two factors.
 //!
 //! Every estimate is total handle time over total contacts, so a quiet interval with one long call counts for little. A factor
-//! that rests on few contacts is shrunk towards 1. After a clear step, earlier days are scaled to the new level.
+//! that rests on few contacts is shrunk towards 1. After a clear step, earlier days are scaled to the new level. A day that is far
+//! from the others of its weekday is left out.
 
+use super::core::Events;
+use super::holidays::without_factor;
+use super::incidents::level_changes;
+use super::series::Series;
+use crate::calibrate::stats::quantile;
 use crate::calibrate::{At, DayNumber};
 use crate::scenario::{Demand, Span};
 use std::cmp::Reverse;
@@ -17,6 +23,11 @@ const PRIOR_CONTACTS: f64 = 200.0;
 /// The smallest step to a new level, as a logarithm, and the latest days in which one is looked for.
 const STEP_MIN: f64 = 0.1;
 const STEP_DAYS: usize = 56;
+/// The days on each side that show what is usual for a day.
+const NEAR_DAYS: f64 = 28.0;
+/// The logarithm by which an outlier's AHT is off at the least, and the standard errors.
+const OUTLIER_MIN: f64 = 0.3;
+const OUTLIER_ERRORS: f64 = 6.0;
 
 /// A fitted AHT forecast.
 #[derive(Clone, Debug, PartialEq)]
@@ -28,6 +39,8 @@ pub struct AhtModel {
     pub weekday: [f64; 7],
     /// Factors by interval of the day, from midnight.
     pub interval: Vec<f64>,
+    /// The factor of each day whose event is known from the history.
+    event_days: BTreeMap<DayNumber, f64>,
 }
 
 struct Observation {
@@ -50,9 +63,62 @@ impl AhtModel {
         };
         let mut seen: Vec<Observation> = known().map(observation).collect();
         let model = Self::of(&seen, step_s)?;
-        let Some((age_days, factor)) = model.step(&seen) else { return Some(model) };
-        seen.iter_mut().filter(|of| of.age_days > age_days).for_each(|of| of.handle_s *= factor);
-        Self::of(&seen, step_s)
+        if let Some((age_days, factor)) = model.step(&seen) {
+            seen.iter_mut().filter(|of| of.age_days > age_days).for_each(|of| of.handle_s *= factor);
+        }
+        let outliers = model.outliers(&seen);
+        seen.retain(|of| !outliers.contains(&(of.age_days as u64)));
+        Self::of(&seen, step_s).or(Some(model))
+    }
+
+    /// As [`Self::fit`], from the days that the forecast of `series` takes as ordinary. An event gets a factor of its own.
+    pub fn fit_with_events(handled: &[(At, f64, f64)], series: &Series, events: &Events, before: DayNumber) -> Option<Self> {
+        let (incidents, _) = level_changes(series, events, before);
+        let plain: BTreeMap<String, f64> = without_factor(events).collect();
+        let event_on = |day: DayNumber| events.get(&day).filter(|name| !plain.contains_key(*name));
+        let is_ordinary = |day: DayNumber| event_on(day).is_none() && !incidents.contains_key(&day);
+        let ordinary: Vec<_> = handled.iter().copied().filter(|(at, ..)| is_ordinary(at.day())).collect();
+        let Some(mut model) = Self::fit(&ordinary, series.step_s, before) else { return Self::fit(handled, series.step_s, before) };
+
+        // Each day's contacts, and their handle times in units of the expected ones.
+        let mut days: BTreeMap<DayNumber, [f64; 2]> = BTreeMap::new();
+        for (at, contacts, handle_s) in handled.iter().filter(|(at, _, handle_s)| at.day() < before && *handle_s > 0.0) {
+            let sums = days.entry(at.day()).or_default();
+            sums[0] += contacts;
+            sums[1] += handle_s / model.at(at.day(), u64::from(at.of_day_ms() / 1_000));
+        }
+        let mut effects: BTreeMap<&String, [f64; 2]> = BTreeMap::new();
+        for (day, [contacts, handling]) in &days {
+            let Some(name) = event_on(*day) else { continue };
+            // The level may have been another one then.
+            let near = days.range(DayNumber(day.0 - NEAR_DAYS as i64)..=DayNumber(day.0 + NEAR_DAYS as i64));
+            let near = near.filter(|(other, _)| is_ordinary(**other));
+            let usual = near.fold([PRIOR_CONTACTS; 2], |all, (_, sums)| [all[0] + sums[0], all[1] + sums[1]]);
+            let effect = effects.entry(name).or_insert([PRIOR_CONTACTS; 2]);
+            effect[0] += contacts;
+            effect[1] += handling * usual[0] / usual[1];
+        }
+        let factor = |(day, name): (&DayNumber, &String)| effects.get(name).map(|[contacts, handling]| (*day, handling / contacts));
+        model.event_days = events.iter().filter_map(factor).collect();
+        Some(model)
+    }
+
+    /// The ages of the days whose AHT is far from the median of their weekday in the weeks around.
+    fn outliers(&self, seen: &[Observation]) -> Vec<u64> {
+        let mut days: BTreeMap<u64, [f64; 2]> = BTreeMap::new();
+        for of in seen {
+            let [seconds, contacts] = days.entry(of.age_days as u64).or_default();
+            *seconds += of.handle_s / self.interval[of.interval];
+            *contacts += of.contacts;
+        }
+        let is_outlier = |age: u64, [seconds, contacts]: [f64; 2]| {
+            let near = days.range(age.saturating_sub(NEAR_DAYS as u64)..=age + NEAR_DAYS as u64);
+            let mut usual: Vec<f64> = near.filter(|(other, _)| *other % 7 == age % 7).map(|(_, sums)| sums[0] / sums[1]).collect();
+            usual.sort_by(f64::total_cmp);
+            let distance = libm::log(seconds / contacts / quantile(&usual, 0.5)).abs();
+            usual.len() >= 3 && distance > OUTLIER_MIN.max(OUTLIER_ERRORS / contacts.sqrt())
+        };
+        days.iter().filter(|(age, sums)| is_outlier(**age, **sums)).map(|(age, _)| *age).collect()
     }
 
     /// The age of the first day at a new level, and that level over the old one.
@@ -69,7 +135,8 @@ impl AhtModel {
     }
 
     fn of(seen: &[Observation], step_s: u32) -> Option<Self> {
-        let mut model = Self { level_s: 1.0, weekday: [1.0; 7], interval: vec![1.0; (86_400 / step_s) as usize] };
+        let interval = vec![1.0; (86_400 / step_s) as usize];
+        let mut model = Self { level_s: 1.0, weekday: [1.0; 7], interval, event_days: BTreeMap::new() };
         for _ in 0..3 {
             model.level_s = model.level(seen, FACTOR_HALF_LIFE_DAYS)?;
             let weekday = factors(seen, 7, |of| (of.weekday, model.level_s * model.interval[of.interval]));
@@ -83,7 +150,8 @@ impl AhtModel {
     /// The AHT in seconds of the interval that starts `after_s` after the midnight that begins `day`.
     pub fn at(&self, day: DayNumber, after_s: u64) -> f64 {
         let interval = (after_s % 86_400) as usize * self.interval.len() / 86_400;
-        self.level_s * self.weekday[DayNumber(day.0 + (after_s / 86_400) as i64).weekday()] * self.interval[interval]
+        let day = DayNumber(day.0 + (after_s / 86_400) as i64);
+        self.level_s * self.weekday[day.weekday()] * self.interval[interval] * self.event_days.get(&day).unwrap_or(&1.0)
     }
 
     /// Gives a demand this AHT, and returns its mean in seconds. `contacts` are those of consecutive intervals from `from_s` on.

@@ -101,7 +101,7 @@ impl Model {
             shape,
             width,
             events: effects,
-            day_variance: level.day_variance(),
+            day_variance: if level.days.len() < 7 { level.day_variance().max(weekly_variance(&days)) } else { level.day_variance() },
         })
     }
 
@@ -127,6 +127,17 @@ impl Model {
             }
         }
     }
+}
+
+/// The relative variance beyond Poisson between days a week apart, for a history too short to show the errors of forecasts.
+fn weekly_variance(days: &[Total]) -> f64 {
+    let totals: BTreeMap<DayNumber, f64> = days.iter().copied().collect();
+    let pairs = totals.iter().filter_map(|(day, total)| Some((*total, *totals.get(&DayNumber(day.0 - 7))?)));
+    let (excess, squares) = pairs.fold((0.0, 0.0), |(excess, squares), (one, other)| {
+        let mean = f64::midpoint(one, other);
+        (excess + (one - other) * (one - other) / 2.0 - mean, squares + mean * mean)
+    });
+    if squares > 0.0 { (excess / squares).max(0.0) } else { 0.0 }
 }
 
 /// Whether the history ends within this day, before a tenth or more of its usual contacts.

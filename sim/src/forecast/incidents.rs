@@ -13,7 +13,7 @@ use crate::calibrate::stats::quantile;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-/// The weeks on each side that show a weekday's usual contacts, and how many of them must have been observed.
+/// The weeks on each side that show a weekday's usual contacts, and how many of them are enough without other weekdays.
 const WEEKS: i64 = 4;
 const WEEKS_MIN: usize = 2;
 /// The share of a usual day by which its contacts exceed the usual ones.
@@ -102,8 +102,17 @@ fn usual_if_incident(series: &Series, totals: &BTreeMap<DayNumber, f64>, day: Da
         values.sort_by(f64::total_cmp);
         quantile(&values, if values.len() > 3 { 0.75 } else { 0.5 })
     };
-    let usual = (around.len() >= WEEKS_MIN).then(|| usual_of(&|other| totals[other])).filter(|usual| *usual > 0.0)?;
+    let usual = (!around.is_empty()).then(|| usual_of(&|other| totals[other])).filter(|usual| *usual > 0.0)?;
     let is_chance = |came: f64, usual: f64| came - usual <= SURPRISE * came.sqrt();
+    if around.len() < WEEKS_MIN {
+        // Of two days that disagree, the incident is the one that is also unlike the other weekdays.
+        let mut open: Vec<f64> = totals.values().copied().filter(|total| *total > 0.0).collect();
+        open.sort_by(f64::total_cmp);
+        let typical = quantile(&open, 0.5);
+        let is_far_above = |high: f64, low: f64| high > (1.0 + excess).max(1.0 / QUIET_SHARE) * low && !is_chance(high, low);
+        let is_typical = (typical / (1.0 + DAY_EXCESS)..=typical * (1.0 + DAY_EXCESS)).contains(&usual);
+        return (is_far_above(total, usual.max(typical)) || is_typical && is_far_above(usual, total)).then_some(usual);
+    }
     if total > (1.0 + excess) * usual && !is_chance(total, usual) {
         return Some(usual);
     }

@@ -169,7 +169,7 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
     for (series, handled) in series.iter().zip(&handled) {
         let answer = answer_for(series);
         let ahead = ahead(args, series, &events, answer, (first, days), &streams, lang)?;
-        let aht = AhtModel::fit(handled, series.step_s, DayNumber(ahead.paths.days[0].0 + i64::from(args.today)));
+        let aht = AhtModel::fit_with_events(handled, series, &events, DayNumber(ahead.paths.days[0].0 + i64::from(args.today)));
         let is_known = |day: DayNumber| {
             args.begin.is_none_or(|begin| day < begin) && !(args.today && series.days.keys().next_back() == Some(&day))
         };

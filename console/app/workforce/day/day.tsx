@@ -6,7 +6,7 @@ import { useRef, useState } from "preact/hooks";
 import { count, type Metric, percent, seconds, UNKNOWN } from "../../lib/format";
 import { useLoad } from "../../lib/hooks";
 import { language, locale } from "../../lib/language";
-import { visibleName } from "../../lib/text";
+import { visible, visibleName } from "../../lib/text";
 import { Badge, Empty, Loading, Notice, type Tone } from "../../ui/feedback";
 import { Card, Field, Page, Table, Tile, Tiles } from "../../ui/layout";
 import { queueName, useCatalog } from "../../ui/names";
@@ -124,6 +124,7 @@ export function DayPage(): VNode {
           {(today.known_until_ms ?? 0) < data.now_ms - LAG_MS && (
             <Notice>{today.known_until_ms ? t("day-behind", { time: clock(today.known_until_ms, today.zone) }) : t("day-no-history")}</Notice>
           )}
+          {today.outdated && <Notice id="day-outdated">{visible(today.outdated)}</Notice>}
           {today.unsimulated_peak_plans.length > 0 && <Notice>{t("day-unsimulated", { plans: listed(today.unsimulated_peak_plans.map(visibleName)) })}</Notice>}
           <Headline today={today} />
           {today.missing.length > 0 && (

@@ -9,7 +9,7 @@ import { visibleName } from "../../lib/text";
 import { SelectField } from "../../settings/form";
 import { Button } from "../../ui/button";
 import { Empty, Loading, Notice } from "../../ui/feedback";
-import { Card, Page } from "../../ui/layout";
+import { Card, Field, Page } from "../../ui/layout";
 import { api, isLocal, path, type Schemas } from "../api";
 import { Failure } from "../../ui/failure";
 import { type Job, JobProgress, useJob } from "../job";
@@ -48,6 +48,7 @@ function Inputs({ shift_types, rules, people }: Settings): VNode {
 function Form({ forecasts, weeks, settings }: { forecasts: Forecast[]; weeks: Weeks; settings: Settings }): VNode {
   const { query } = route.value;
   const [chosen, choose] = useState({ forecast: query.get("forecast") ?? undefined, week: query.get("week") ?? undefined });
+  const [keepsShifts, keepShifts] = useState(false);
   const job = useJob<{ week: string }>("schedule", ({ week }) => navigate(href("schedule", [week])));
   const covering = forecasts.find((one) => startsOf(one, weeks).includes(chosen.week ?? ""));
   const forecast = forecasts.find(({ id }) => id === chosen.forecast) ?? covering ?? forecasts[0];
@@ -57,7 +58,7 @@ function Form({ forecasts, weeks, settings }: { forecasts: Forecast[]; weeks: We
   const week: string | undefined = starts.find((day) => day === chosen.week) ?? usual.find((day) => !existing(day)) ?? usual[0];
   // Read when the week is chosen, so that a colleague's later edits are not replaced unseen.
   const replaced = useLoad(() => existing(week) && api.get<View>(path`schedules/${week}`), [week, job.error]);
-  const build = (): Promise<Job> => api.post("schedules", { forecast: forecast.id, week, revision: replaced.data?.revision });
+  const build = (): Promise<Job> => api.post("schedules", { forecast: forecast.id, week, revision: replaced.data?.revision, keep_shifts: keepsShifts });
   return (
     <form class="stack" onSubmit={submitted(() => job.start(build))}>
       <Card>
@@ -68,7 +69,12 @@ function Form({ forecasts, weeks, settings }: { forecasts: Forecast[]; weeks: We
             options={starts.map((day) => [day, weekLabel(day)] as const)} hint={forecast.zone} />
         </div>
         {!week && <Notice>{t(forecast.days < 7 ? "forecast-short" : "forecast-overlaps")}</Notice>}
-        {existing(week) && <Notice id="replaces">{t("replaces")} <a href={href("schedule", [week])}>{t("open-week")}</a></Notice>}
+        {existing(week) && !keepsShifts && <Notice id="replaces">{t("replaces")} <a href={href("schedule", [week])}>{t("open-week")}</a></Notice>}
+        {existing(week) && (
+          <Field label={t("keep-shifts")}>
+            <input id="keep-shifts" type="checkbox" disabled={job.isRunning} checked={keepsShifts} onChange={(event) => keepShifts(event.currentTarget.checked)} />
+          </Field>
+        )}
       </Card>
       <Inputs {...settings} />
       <Failure error={replaced.error} />

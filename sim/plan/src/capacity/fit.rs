@@ -95,7 +95,7 @@ impl Workload {
             (86_400, None) => return Err(FitError::NoOpeningHours),
             (step_s, None) => (Model::fit(&series, events, first).ok_or(FitError::TooShort)?.shape, f64::from(step_s)),
         };
-        let aht_s = given.aht_s.or_else(|| AhtModel::fit(handled, series.step_s, first).map(|model| model.level_s));
+        let aht_s = given.aht_s.or_else(|| AhtModel::fit_with_events(handled, &series, events, first).map(|model| model.level_s));
         let formula = Formula::Queue(given.patience_s.map_or(Patience::Endless, |mean| Patience::Exponential { mean }));
         let level = |(share, within)| Target::ServiceLevel { kind: ServiceLevelKind::ServedWithinOfOffered, share, within };
         let targets = [

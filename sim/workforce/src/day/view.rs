@@ -51,6 +51,8 @@ struct Outlook {
     gaps: Vec<Gap>,
     /// Queues that miss their target over the rest of the day, with or without a gap.
     below_target: Vec<String>,
+    /// A warning if a newer forecast expects other work today than the schedule was built for.
+    outdated: Option<String>,
 }
 
 /// The day so far, and the rest of it from the start of the present interval.
@@ -129,9 +131,10 @@ pub(super) fn read(cx: &Context, request: &Request) -> Result<Intraday> {
     let log = applied::Log::load(cx)?;
     let outlook = |published: Published| {
         let stamp = log.stamp(&published);
+        let outdated = schedule::outdated(cx, &published.schedule, published.day..published.day.plus(1))?;
         let today = Today::new(cx, published, assumptions)?;
         let evaluation = schedule::evaluate(&today.expected, &today.published.scope(), &cx.crew())?;
-        Ok::<_, Error>(Outlook::new(&today, &evaluation, stamp))
+        Ok::<_, Error>(Outlook::new(&today, &evaluation, stamp, outdated.map(|warning| cx.say(warning))))
     };
     Ok(Intraday { now_ms: cx.now_ms, today: Published::load(cx)?.map(outlook).transpose()?, applied: log.views(cx)? })
 }
@@ -148,7 +151,7 @@ fn sum<'a>(rows: impl Iterator<Item = &'a Volume>) -> (f64, Option<f64>) {
 }
 
 impl Outlook {
-    fn new(today: &Today, evaluation: &Evaluation, stamp: String) -> Self {
+    fn new(today: &Today, evaluation: &Evaluation, stamp: String, outdated: Option<String>) -> Self {
         let Today { published, expected, actual, .. } = today;
         let queue = |name: &String| {
             let rest = published.queue_names().position(|own| own == *name).and_then(|at| evaluation.queues.get(at));
@@ -176,6 +179,7 @@ impl Outlook {
             gaps: gaps(published, &intervals, evaluation),
             below_target: published.strains(evaluation).filter(|queue| queue.misses_target).map(|queue| queue.name).collect(),
             intervals,
+            outdated,
         }
     }
 }

@@ -204,7 +204,7 @@ fn make(cx: &Context, progress: &Progress, data: &Versioned<Data>, names: &[Stri
         let forecast = Forecasted {
             series,
             ahead: Ahead::of(&question).map_err(Error::internal)?,
-            aht: AhtModel::fit(handled, interval_s, begin),
+            aht: AhtModel::fit_with_events(handled, series, &events, begin),
             judged: judged(series, |day| day < begin, BACKTEST_WEEKS, &events, None, &streams),
         };
         unseen.extend(forecast.unseen_events(&events));

@@ -26,7 +26,7 @@ mod view;
 
 pub(crate) use demand::{Demand, QueueDemand};
 pub(crate) use targets::{Targets, targets};
-pub(crate) use versions::{Forecast, load, load_described};
+pub(crate) use versions::{Forecast, load, load_described, successor};
 
 use crate::operation::Operation;
 use crate::time::Day;

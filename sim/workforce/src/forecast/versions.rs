@@ -4,12 +4,13 @@ use super::data::newest_first;
 use super::events::{EVENTS_FILE, SpecialDays};
 use super::overrides::{Override, applied};
 use super::shared::{Volumes, forecast_csv};
-use super::{number_of, rounded};
+use super::{Demand, number_of, rounded};
 use crate::context::Context;
 use crate::error::{Error, Result, Text, check_name, text};
 use crate::operation::{File, NoContent, Operation, Request, delete, get, post};
 use crate::time::Day;
 use serde::{Deserialize, Serialize};
+use std::ops::Range;
 use tidegate_handler::internal::{Change, Stored, Versioned};
 use utoipa::ToSchema;
 
@@ -177,6 +178,16 @@ pub(crate) fn load_described(cx: &Context, id: &str) -> Result<Forecast> {
     forecast.describe_by_policy(cx)?;
     forecast.describe(&super::targets(cx)?);
     Ok(forecast)
+}
+
+/// The newest version that was made after the one of this id, and has these days and one of these queues.
+pub(crate) fn successor(cx: &Context, id: &str, days: Range<Day>, demand: &Demand) -> Result<Option<Forecast>> {
+    let covers = |summary: &Summary| {
+        let has_days = summary.first <= days.start && days.end <= summary.first.plus(summary.days.into());
+        has_days && summary.zone == demand.zone && demand.queues.iter().any(|queue| summary.queues.contains(&queue.name))
+    };
+    let mut newer = newest_first::<Version>(cx)?.into_iter().take_while(|other| other.key.parse::<u64>().ok() > id.parse().ok());
+    newer.find(|other| covers(&other.value.summary)).map(|other| load(cx, &other.key)).transpose()
 }
 
 fn summary(cx: &Context, name: String, base: &Base, overrides: &[Override], parent: Option<String>) -> Result<Summary> {

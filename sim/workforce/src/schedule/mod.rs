@@ -10,6 +10,7 @@ mod erasure;
 mod evaluate;
 mod files;
 mod leave;
+mod outdated;
 mod people;
 mod publish;
 mod records;
@@ -28,6 +29,7 @@ mod work;
 
 pub(crate) use coverage::coverage;
 pub(crate) use erasure::erasure;
+pub(crate) use outdated::outdated;
 pub(crate) use evaluate::{Evaluation, Service, evaluate};
 pub(crate) use leave::{grant_leave, leave_between, revoke_leave};
 pub(crate) use publish::amend;

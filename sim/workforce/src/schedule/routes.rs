@@ -125,6 +125,9 @@ struct SolveRequest {
     week: Option<Day>,
     /// Required to solve an existing week again.
     revision: Option<u64>,
+    /// Keeps all of an existing week's shifts, and only adds others.
+    #[serde(default)]
+    keep_shifts: bool,
 }
 
 /// Edits of a week.
@@ -204,7 +207,7 @@ fn list(cx: &Context, _: &Request) -> Result<ScheduleList> {
 fn create(cx: &Context, _: &Request, asked: SolveRequest) -> Result<Job> {
     let forecast = forecast::load_described(cx, &asked.forecast).map_err(|error| error.at("/forecast"))?;
     let week = asked.week.unwrap_or_else(|| solve::first_week(&forecast));
-    let task = Task::new(cx, &forecast, week, asked.revision)?;
+    let task = Task::new(cx, &forecast, week, asked.revision, asked.keep_shifts)?;
     // The default shift type is named in the caller's language, and its shifts keep that name.
     if let (defaults, 0) = Settings::load(cx)? {
         cx.store.put(settings::KEY, 0, &defaults)?;

@@ -64,9 +64,10 @@ pub(super) fn blank(cx: &Context, forecast: &Forecast, week: Day) -> Result<Sche
     };
     people::route(cx, &mut schedule)?;
     if schedule.routes.is_empty() {
+        let queues = schedule.left_out.join(", ");
         let text = text!(
-            "The routing policy has none of this forecast's queues. Forecast from this contact centre's own history.",
-            "路由策略中没有该预测的任何技能组。请用本联络中心的历史数据做预测。"
+            "The routing policy has none of this forecast's queues: {queues}. Give the queues the same names in the history file and the policy.",
+            "路由策略中没有该预测的任何技能组：{queues}。请让历史数据文件与路由策略中的技能组同名。"
         );
         return Err(Error::invalid("/forecast", text));
     }
@@ -107,12 +108,12 @@ pub(super) struct Task {
 
 impl Task {
     /// `revision` is that of the week's present version, if it has one.
-    pub(super) fn new(cx: &Context, forecast: &Forecast, week: Day, revision: Option<u64>) -> Result<Self> {
+    pub(super) fn new(cx: &Context, forecast: &Forecast, week: Day, revision: Option<u64>, keeps_shifts: bool) -> Result<Self> {
         check_apart(cx, week)?;
         let mut task = Self { schedule: blank(cx, forecast, week)?, ids: BTreeMap::new(), fixed_until: None };
         match (records::stored(cx, week)?, revision) {
             (None, None) => {}
-            (Some(old), Some(revision)) if old.revision == revision => task.follow(cx, old)?,
+            (Some(old), Some(revision)) if old.revision == revision => task.follow(cx, old, keeps_shifts)?,
             (Some(_), None) => {
                 let text = text!(
                     "The week of {week} already has a schedule. Open it to solve it again.",
@@ -139,7 +140,7 @@ impl Task {
     }
 
     /// Takes over from the week's present version.
-    fn follow(&mut self, cx: &Context, old: Schedule) -> Result<()> {
+    fn follow(&mut self, cx: &Context, old: Schedule, keeps_shifts: bool) -> Result<()> {
         let (new, zone) = (&mut self.schedule, old.time_zone());
         if (old.start_ms(), old.end_ms()) != (new.start_ms(), new.end_ms()) {
             let text = text!(
@@ -156,7 +157,7 @@ impl Task {
         for shift in old.shifts.iter().chain(published.iter().flat_map(|published| &published.shifts)) {
             self.ids.insert((shift.person.clone(), Day::of(shift.start_ms, &zone)), shift.id);
         }
-        let is_kept = |shift: &Shift| shift.is_locked || Some(Day::of(shift.start_ms, &zone)) <= self.fixed_until;
+        let is_kept = |shift: &Shift| keeps_shifts || shift.is_locked || Some(Day::of(shift.start_ms, &zone)) <= self.fixed_until;
         new.shifts = old.shifts.into_iter().filter(is_kept).collect();
         let kinds = |numbered: &[Member]| numbered.iter().map(|kind| (kind.skills.clone(), kind.units)).collect::<Vec<_>>();
         if !new.numbered.is_empty() && kinds(&new.numbered) != kinds(&old.numbered) {

@@ -115,6 +115,28 @@ fn solving_again_keeps_locks_and_ids_and_respects_terms_and_leave() {
 }
 
 #[test]
+fn a_week_says_when_its_forecast_is_outdated_and_takes_the_new_one_with_its_shifts() {
+    let (cx, _) = node(9);
+    let forecast = forecast::sample(&cx, "UTC", day(WEEK), 7, &[("sales", 6.0)]);
+    solve(&cx, json!({ "forecast": forecast.id })).unwrap();
+    let old = shifts(&cx, WEEK);
+    let revise = |percent: i32| {
+        let overrides = json!({ "overrides": [{ "first": "2026-03-10", "last": "2026-03-10", "percent": percent }] });
+        call(&cx, "POST", &format!("forecasts/{}/versions", forecast.id), overrides).unwrap()["id"].take()
+    };
+    let notes = || read(&cx, WEEK)["notes"].to_string();
+    revise(3);
+    assert!(!notes().contains("older forecast"), "{}", notes());
+    let doubled = revise(100);
+    assert!(notes().contains(": 2026-03-10 sales 6.0 → 12.0."), "{}", notes());
+
+    solve(&cx, json!({ "forecast": doubled, "revision": read(&cx, WEEK)["revision"], "keep_shifts": true })).unwrap();
+    let new = shifts(&cx, WEEK);
+    assert!(old.iter().all(|shift| new.contains(shift)), "{new:?}");
+    assert!(!notes().contains("older forecast"), "{}", notes());
+}
+
+#[test]
 fn edits_follow_the_wall_clock_and_can_be_undone() {
     let ((cx, _), week) = (node(2), "2026-10-19");
     let old = sample(&cx, "Europe/Berlin", week, &[("p1", 0, "09:00", 8)]);

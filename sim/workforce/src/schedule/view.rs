@@ -4,7 +4,7 @@ use super::clock::TimeOfDay;
 use super::coverage::{Coverage, coverage};
 use super::publish::changed_days;
 use super::rules::{BreachView, breaches};
-use super::types::{ActivityKind, Member, Schedule, Shift, hours};
+use super::types::{ActivityKind, Member, Schedule, Shift, WEEK_DAYS, hours};
 use super::{files, records};
 use crate::centre::PersonId;
 use crate::command::Command;
@@ -142,6 +142,7 @@ pub(super) fn view(cx: &Context, schedule: &Schedule) -> Result<ScheduleView> {
     let changed = published.map(|published| changed_days(schedule, &published.shifts)).unwrap_or_default();
     let worked = schedule.shifts.iter().filter_map(|shift| schedule.as_worked(shift)).collect();
     let (viewer, coverage) = (Viewer { schedule, zone: schedule.time_zone(), worked, changed }, coverage(schedule));
+    let outdated = super::outdated(cx, schedule, schedule.week..schedule.week.plus(WEEK_DAYS))?;
     Ok(ScheduleView {
         week: schedule.week,
         zone: schedule.zone.clone(),
@@ -163,7 +164,7 @@ pub(super) fn view(cx: &Context, schedule: &Schedule) -> Result<ScheduleView> {
         people: schedule.people.iter().map(|member| viewer.person(member, cx.centre.is_some())).collect(),
         coverage,
         breaches: breaches(schedule)?.iter().map(|breach| breach.view(cx)).collect(),
-        notes: notes(schedule, cx.centre.is_some()).into_iter().map(|note| cx.say(note)).collect(),
+        notes: outdated.into_iter().chain(notes(schedule, cx.centre.is_some())).map(|note| cx.say(note)).collect(),
         command: if cx.caller.plans { files::solving(cx, schedule)? } else { None },
     })
 }
