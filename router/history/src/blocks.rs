@@ -38,6 +38,16 @@ pub(crate) struct Rest {
     pub all: Vec<Range<u64>>,
     /// Here only outbound calls are left.
     pub outbound_calls: Vec<Range<u64>>,
+    /// Here the reader has left out some sums.
+    pub partly_counted: Vec<Range<u64>>,
+}
+
+/// What a reader has counted of a block's sums.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Counted {
+    Nothing,
+    Part,
+    All,
 }
 
 impl Block {
@@ -59,18 +69,25 @@ fn extend(ranges: &mut Vec<Range<u64>>, more: Range<u64>) {
     }
 }
 
-/// Offers `take` the sums of each block within `ids`. It says whether it has counted them.
-pub(crate) fn read(db: &mut Db, tenant: TenantId, ids: Range<u64>, mut take: impl FnMut(&[Sum]) -> bool) -> Result<Rest, Error> {
+/// Offers `take` the sums of each block within `ids`.
+pub(crate) fn read(db: &mut Db, tenant: TenantId, ids: Range<u64>, mut take: impl FnMut(&[Sum]) -> Counted) -> Result<Rest, Error> {
     let mut rest = Rest::default();
     let mut next = ids.start;
     let sql = "SELECT block, sums FROM contact_sum WHERE tenant = ?1 AND block >= ?2 AND block < ?3 ORDER BY block";
     db.scan(sql, params![tenant.0, ids.start.div_ceil(BLOCK), ids.end / BLOCK], |row| {
-        let Some(block) = postcard::from_bytes::<Block>(row.blob(1)).ok().filter(|block| take(&block.sums)) else { return };
+        let Ok(block) = postcard::from_bytes::<Block>(row.blob(1)) else { return };
+        let counted = take(&block.sums);
+        if counted == Counted::Nothing {
+            return;
+        }
         let first = row.int(0) * BLOCK;
         extend(&mut rest.all, next..first);
         next = first + BLOCK;
         if block.has_outbound_calls {
             extend(&mut rest.outbound_calls, first..next);
+        }
+        if counted == Counted::Part {
+            extend(&mut rest.partly_counted, first..next);
         }
     })?;
     extend(&mut rest.all, next..ids.end);
@@ -100,7 +117,7 @@ fn sum_some(db: &mut Db, tenant: TenantId) -> Result<bool, Error> {
     let mut blocks: Vec<Option<Block>> = numbers.iter().map(|_| None).collect();
     let sql = format!(
         "SELECT {}, CASE WHEN {IS_OUTBOUND_CALL} THEN id END FROM contact WHERE tenant = ?1 AND id >= ?2 AND id < ?3 ORDER BY id",
-        columns(WHOLE)
+        columns(WHOLE, "assigned_ms")
     );
     let ranges: Vec<_> = numbers.iter().map(|number| params![tenant.0, number * BLOCK, (number + 1) * BLOCK]).collect();
     let always_open = OpeningHours::default();

@@ -175,7 +175,7 @@ fn campaign_calls_are_neither_demand_nor_contained() {
     script.queue(130, &[Item::Transferred], SUPPORT).end(150, Exit::AbandonedWaiting);
     assert_eq!(script.lines("SELECT automation FROM contacts WHERE automation <> ''"), [""; 0]);
     assert_eq!(script.lines("SELECT cause FROM stays"), ["outbound"; 2]);
-    assert_eq!(crate::planning::demand(&script.history, TENANT, &always().boundaries, |_, _| Millis(20)), Ok([].into()));
+    assert_eq!(crate::planning::demand(&script.history, TENANT, &always().boundaries, &[], |_, _| Millis(20)), Ok([].into()));
     assert_eq!(crate::stays::levels_at(&script.history, TENANT, &[Timestamp(110)]).expect("read")[0].waiting, 0);
     for until in [1_000, 1 << 30] {
         assert_eq!(script.history.totals(TENANT, Timestamp(until)).expect("read").ended, []);

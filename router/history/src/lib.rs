@@ -98,8 +98,8 @@ pub enum Error {
     Misconfigured(String),
     /// The database holds entries that this log does not.
     #[error(
-        "it belongs to another log, or is newer than this node's restored one; stop the node, and restore the database from a backup \
-         taken just before the node's, or give the node an empty one; if other shards use it, run `tidegate history rewind` instead"
+        "it belongs to another log, or is newer than this node's restored one; stop the node. After a restore, run \
+         `tidegate history rewind`; otherwise give the node its own database"
     )]
     Foreign,
     /// The cursor is not where a writer left it.

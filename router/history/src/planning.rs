@@ -103,7 +103,7 @@ pub fn in_use_since(history: &History, tenant: TenantId) -> Result<Option<Timest
 }
 
 /// The demand in the intervals between ascending boundaries, by their start, queue and account. `within` gives the acceptable wait.
-/// Blocking.
+/// In the `mailboxes`, a wait lasts until the first reply. Blocking.
 ///
 /// # Errors
 /// The database cannot be read.
@@ -111,25 +111,33 @@ pub fn demand(
     history: &History,
     tenant: TenantId,
     boundaries: &[Timestamp],
+    mailboxes: &[AccountId],
     within: impl Fn(QueueName, AccountId) -> Millis,
 ) -> Result<BTreeMap<(Timestamp, QueueName, AccountId), Demand>, Error> {
+    let accounts = mailboxes.iter().fold("-1".to_owned(), |list, account| format!("{list}, {}", account.0));
+    let reply = crate::report::first_reply("t.contact", "t.accepted_ms");
+    let answered = format!("CASE WHEN t.account IN ({accounts}) THEN COALESCE({reply}, t.ended_ms) ELSE t.accepted_ms END");
     let mut all = BTreeMap::new();
     for first in (0..boundaries.len().saturating_sub(1)).step_by(INTERVALS_AT_ONCE) {
         let part = &boundaries[first..boundaries.len().min(first + INTERVALS_AT_ONCE + 1)];
         all.extend(history.read(|db| {
             let mut found = BTreeMap::<_, Demand>::new();
-            db.scan(&format!("{STAYS} FROM stay t {IN_RANGE}"), params![tenant.0, part[0], part[part.len() - 1]], |row| {
-                if is_demand(row) {
-                    let (queue, entered) = (QueueName(row.int(3)), Timestamp(row.int(4)));
-                    let start = part[part.partition_point(|start| *start <= entered) - 1];
-                    let account = AccountId(row.int(7) as u32);
-                    found.entry((start, queue, account)).or_default().add(
-                        row,
-                        within(queue, account),
-                        boundaries[boundaries.len() - 1],
-                    );
-                }
-            })?;
+            db.scan(
+                &format!("{STAYS}, {answered} FROM stay t {IN_RANGE}"),
+                params![tenant.0, part[0], part[part.len() - 1]],
+                |row| {
+                    if is_demand(row) {
+                        let (queue, entered) = (QueueName(row.int(3)), Timestamp(row.int(4)));
+                        let start = part[part.partition_point(|start| *start <= entered) - 1];
+                        let account = AccountId(row.int(7) as u32);
+                        found.entry((start, queue, account)).or_default().add(
+                            row,
+                            within(queue, account),
+                            boundaries[boundaries.len() - 1],
+                        );
+                    }
+                },
+            )?;
             Ok(found)
         })?);
     }
@@ -176,13 +184,13 @@ pub fn finished_stays(history: &History, tenant: TenantId, range: Range<Timestam
 impl Demand {
     fn add(&mut self, row: &dyn Row, within: Millis, end: Timestamp) {
         self.offered += 1;
-        let Some(accepted) = row.time(5) else {
+        let Some(answered) = row.time(5).and(row.time(10)) else {
             self.undecided += u64::from(row.text(2).is_empty() && end.since(Timestamp(row.int(4))) <= within);
             self.abandoned += u64::from(is_abandoned(row));
             return;
         };
         self.answered += 1;
-        self.answered_within += u64::from(accepted.since(Timestamp(row.int(4))) <= within);
+        self.answered_within += u64::from(answered.since(Timestamp(row.int(4))) <= within);
         if let Some(time) = row.optional(6) {
             self.handled += 1;
             self.handle_time.0 += time;

@@ -355,9 +355,11 @@ impl History {
             })?;
             let sql = format!("SELECT {} FROM contact WHERE tenant = ?1 AND ended_ms BETWEEN ?2 AND ?3 AND direction <> 'outbound'", *CONTACT);
             db.scan(&sql, range.clone(), |row| {
-let contact = Contact::read(row);
-totals.recent.extend(contact.record().zip(contact.counted_exit()).map(|(record, exit)| ContactRecord { exit, ..record }));
-})?;
+                let contact = Contact::read(row);
+                let requested_at = contact.requested_at.filter(|_| contact.ticket.is_none());
+                let counted = |(record, exit)| ContactRecord { exit, requested_at, ..record };
+                totals.recent.extend(contact.record().zip(contact.counted_exit()).map(counted));
+            })?;
             totals.ended.extend(totals.recent.iter().map(|record| (record.ended_at, record.queue, record.exit, 1)));
             let sql = "SELECT disposition, count(*) FROM segment
                        WHERE tenant = ?1 AND released_ms BETWEEN ?2 AND ?3 AND disposition <> 0 GROUP BY disposition";

@@ -1,6 +1,6 @@
 //! Reports by queue, channel account or agent. Contacts are counted by the code that counts them in the simulator.
 
-use crate::blocks::{self, IS_OUTBOUND_CALL, Rest};
+use crate::blocks::{self, Counted, IS_OUTBOUND_CALL, Rest};
 use crate::fold::STATES;
 use crate::people::FormerAgents;
 use crate::responses::OpeningHours;
@@ -37,6 +37,14 @@ pub(crate) fn first_agent(table: &str) -> String {
 
 /// When that agent accepted it.
 pub(crate) const FIRST_ACCEPTED: &str = "COALESCE(assigned_ms, began_ms)";
+
+/// When an agent first wrote to the customer of a contact, from some time on.
+pub(crate) fn first_reply(contact: &str, since: &str) -> String {
+    format!(
+        r#"(SELECT min(i.at_ms) FROM item i
+            WHERE i.tenant = ?1 AND i.contact = {contact} AND i.at_ms >= {since} AND i.item LIKE '%FromSeat"%')"#
+    )
+}
 
 /// What a report has a row for, in each interval.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -99,6 +107,21 @@ impl ReportQuery {
     pub(crate) fn acceptable_wait(&self, queue: QueueName, account: AccountId) -> Millis {
         let for_mail = self.mail_targets.get(&queue).filter(|_| self.mailboxes.contains(&account));
         *for_mail.or_else(|| self.targets.get(&queue)).unwrap_or(&self.within)
+    }
+
+    /// Whether the wait lasts until the first reply. Such e-mail may be assigned long before anybody reads it.
+    pub(crate) fn awaits_reply(&self, queue: QueueName, account: AccountId) -> bool {
+        self.mail_targets.contains_key(&queue) && self.mailboxes.contains(&account)
+    }
+
+    /// The same as a condition on a row.
+    pub(crate) fn awaits_reply_sql(&self) -> String {
+        if self.mail_targets.is_empty() || self.mailboxes.is_empty() {
+            return "false".to_owned();
+        }
+        let queues: Vec<_> = self.mail_targets.keys().map(|queue| queue.0.cast_signed().to_string()).collect();
+        let accounts: Vec<_> = self.mailboxes.iter().map(|account| account.0.to_string()).collect();
+        format!("(queue IN ({}) AND account IN ({}))", queues.join(", "), accounts.join(", "))
     }
 
     pub(crate) fn wait(&self, queue: QueueName, period: &Range<Timestamp>) -> Millis {
@@ -419,8 +442,14 @@ impl Builder<'_> {
         } else {
             Rest { all: Vec::from([ids]), ..Rest::default() }
         };
-        for (ranges, only) in [(rest.all, "true"), (rest.outbound_calls, IS_OUTBOUND_CALL)] {
-            let sql = format!("SELECT {} FROM contact WHERE {among} AND {only}", columns(&part));
+        let awaits_reply = query.awaits_reply_sql();
+        let reply = first_reply("contact.id", "assigned_ms");
+        let answered = format!(
+            "CASE WHEN assigned_ms IS NOT NULL AND {awaits_reply} THEN COALESCE({reply}, ended_ms, assigned_ms) ELSE assigned_ms END"
+        );
+        let mail = format!("{awaits_reply} AND NOT ({IS_OUTBOUND_CALL})");
+        for (ranges, only) in [(rest.all, "true"), (rest.outbound_calls, IS_OUTBOUND_CALL), (rest.partly_counted, &mail)] {
+            let sql = format!("SELECT {} FROM contact WHERE {among} AND {only}", columns(&part, &answered));
             db.each(&sql, &ranges.iter().map(params_of).collect::<Vec<_>>(), &mut |_, row| {
                 if let Some(contact) = Sum::read(row, &query.hours, self.is_for_ai) {
                     self.sum(&contact);
@@ -430,8 +459,9 @@ impl Builder<'_> {
         Ok(())
     }
 
-    /// Counts the wanted ones among a block's sums, unless a boundary or a limit of age runs through one of them.
-    fn block(&mut self, sums: &[Sum]) -> bool {
+    /// Counts the wanted ones among a block's sums, unless a boundary or a limit of age runs through one of them. Sums do not know when
+    /// an e-mail had its reply.
+    fn block(&mut self, sums: &[Sum]) -> Counted {
         let query = self.query;
         let place = |at: Timestamp| query.boundaries.partition_point(|start| *start <= at);
         let age = |ended: Timestamp| judged_as(self.now.since(ended));
@@ -441,10 +471,12 @@ impl Builder<'_> {
                 && query.queue.is_none_or(|queue| queue == sum.kind.queue)
                 && query.accounts.as_ref().is_none_or(|accounts| accounts.contains(&sum.kind.account))
         };
-        if is_whole {
-            sums.iter().filter(is_wanted).for_each(|sum| self.sum(sum));
+        if !is_whole {
+            return Counted::Nothing;
         }
-        is_whole
+        let is_mail = |sum: &Sum| query.awaits_reply(sum.kind.queue, sum.kind.account);
+        sums.iter().filter(is_wanted).filter(|sum| !is_mail(sum)).for_each(|sum| self.sum(sum));
+        if sums.iter().any(is_mail) { Counted::Part } else { Counted::All }
     }
 
     fn sum(&mut self, sum: &Sum) {

@@ -2,7 +2,7 @@
 //!
 //! The stays also say how many contacts waited at some past time, which gives the live pages their trends.
 
-use crate::report::{ROWS_MAX, ReportQuery, too_large};
+use crate::report::{ROWS_MAX, ReportQuery, first_reply, too_large};
 use crate::rows::{Cause, HOUR_MS, Stay, exit_of};
 use crate::sql::{Row, params};
 use crate::{Error, History};
@@ -101,14 +101,20 @@ pub fn stay_report(history: &History, tenant: TenantId, query: &ReportQuery) -> 
         wanted.and("entered_ms >= {}", query.boundaries.first().copied()).and("entered_ms < {}", query.boundaries.last().copied());
         let sql = format!(
             "SELECT {}, (SELECT s.talk_ms + s.released_ms - s.ended_ms FROM segment s
-                         WHERE s.tenant = ?1 AND s.contact = stay.contact AND s.id = stay.segment), account FROM stay WHERE {}",
+                         WHERE s.tenant = ?1 AND s.contact = stay.contact AND s.id = stay.segment), account,
+                    CASE WHEN {} THEN {} END FROM stay WHERE {}",
             Stay::COLUMNS,
+            query.awaits_reply_sql(),
+            first_reply("stay.contact", "stay.accepted_ms"),
             wanted.sql
         );
         db.scan(&sql, wanted.params, |row: &dyn Row| {
             let (stay, handle_time) = (Stay::read(row), row.optional(12).map(Millis));
-            let within = query.acceptable_wait(stay.queue, AccountId(row.int(13) as u32));
-            let wait = stay.accepted_at.map(|at| query.wait(stay.queue, &(stay.entered_at..at)));
+            let account = AccountId(row.int(13) as u32);
+            let within = query.acceptable_wait(stay.queue, account);
+            let replied_at =
+                row.time(14).into_iter().chain(stay.ended_at).min().filter(|_| query.awaits_reply(stay.queue, account));
+            let wait = stay.accepted_at.map(|at| query.wait(stay.queue, &(stay.entered_at..replied_at.unwrap_or(at))));
             if rows.len() <= ROWS_MAX {
                 rows.entry((query.interval(stay.entered_at), stay.queue)).or_default().add(&stay, handle_time, wait, within);
                 total.add(&stay, handle_time, wait, within);

@@ -87,10 +87,10 @@ pub(crate) struct Call {
 const AUTOMATIONS: [Automation; 4] = [Automation::None, Automation::Contained, Automation::HandedOver, Automation::Unserved];
 
 /// What [`Sum::read`] reads. `part` has the talk time, wrap-up time and transfers, and columns that are null unless the wait and the
-/// rest count. The triggers on `contact` must name every column that is read.
-pub(crate) fn columns(part: &str) -> String {
+/// rest count. `answered` is when the wait ended. The triggers on `contact` must name every column that is read.
+pub(crate) fn columns(part: &str, answered: &str) -> String {
     format!(
-        "id, began_ms, ticket_due_ms, ended_ms, outcome, requested_ms, assigned_ms, queue, automation, returned_ms,
+        "id, began_ms, ticket_due_ms, ended_ms, outcome, requested_ms, {answered}, queue, automation, returned_ms,
          solved, satisfied, recommends, disposition, reason, direction, is_call, is_waiting,
          {WAS_ANSWERED}, {BEGAN_ANSWERED}, account, {part}, closed_by_timer, by_ai, by_human"
     )

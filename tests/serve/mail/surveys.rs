@@ -52,9 +52,28 @@ async fn an_e_mail_is_held_to_its_own_target() {
             |more: &str| get(&shop.node.base(), &format!("reports/{report}?{ALWAYS}{more}"))["total"]["answered_within"].take();
         assert_eq!([within(""), within("&within_s=0")], [1, 0], "{report}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_e_mail_waits_until_its_reply() {
+    let site = site(&local(""));
+    site.edit("policy.toml", "en = \"Support\"", "en = \"Support\"\nmail_answer_within = '1s'");
+    let shop = Shop::of(site);
+    let mut wang = shop.node.desk("Wang").await;
+    soon("ready", wang.ready()).await;
+    shop.post(&letter(WEI, "a", &[], "The lid is broken."));
+    let claim = super::take(&mut wang).await;
+    tokio::time::sleep(std::time::Duration::from_millis(1_100)).await;
+    soon("the reply", wang.send_text(&claim.claim, "We will send a new one.")).await;
+    soon("the end", wang.end(&claim.claim)).await;
+    for report in ["queues", "stays"] {
+        let total = || get(&shop.node.base(), &format!("reports/{report}?{ALWAYS}"))["total"].take();
+        let total = eventually("the end", || Some(total()).filter(|total| total["answered"] == 1));
+        assert_eq!(total["answered_within"], 0, "{report}");
+    }
     let support = || get(&shop.node.base(), "live")["queues"].as_array()?.iter().find(|row| row["name"] == "support").cloned();
-    let level = eventually("the live level", || Some(support()?["service_level"].take()).filter(|level| level["offered"] == 1));
-    assert_eq!(level["served_within"], 1);
+    let live = eventually("the live count", || support().filter(|row| row["served"] == 1));
+    assert_ne!(live["service_level"]["served_within"], 1, "{live}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

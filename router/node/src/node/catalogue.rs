@@ -74,13 +74,14 @@ impl NodeHandle {
     /// Counts contacts and wrap-ups from now on, against the targets of the policies that are active.
     pub(super) fn count_contacts(&self) {
         let node = self.downgrade();
-        let desk_of = move |tenant| -> BoxFuture<Option<(Arc<Desk>, MailTargets)>> {
+        let desk_of = move |tenant| -> BoxFuture<_> {
             let node = node.clone();
             Box::pin(async move {
                 let node = node.upgrade()?;
                 let shared = node.read_catalogue(tenant, node.ask(tenant, Tenant::policy_hash).await?).await?;
                 let accounts = node.ask(tenant, tidegate_core::internal::mail_accounts).await?;
-                Some((shared.desk, MailTargets { within: shared.mail.targets, accounts }))
+                let tickets = node.ask(tenant, |machine| machine.orders().iter().map(|order| order.conversation).collect()).await?;
+                Some((shared.desk, MailTargets { within: shared.mail.targets, accounts }, tickets))
             })
         };
         let node = self.downgrade();

@@ -114,6 +114,8 @@ pub struct Tally {
     targets: HashMap<QueueName, Target>,
     pub(super) mail: MailTargets,
     seen_accounts: std::collections::HashSet<tidegate_model::AccountId>,
+    /// The conversations of open tickets.
+    pub(super) tickets: std::collections::HashSet<tidegate_model::ConversationId>,
     queues: HashMap<QueueName, QueueTally>,
     codes: HashMap<ReasonName, u64>,
     since: Option<Timestamp>,
@@ -176,7 +178,9 @@ impl Tally {
             return;
         }
         refusal_of(record.exit).into_iter().for_each(|place| self.refused[place] += 1);
-        let queue = self.measure(record);
+        // A ticket has a deadline instead of a wait.
+        let is_ticket = self.tickets.remove(&record.conversation);
+        let queue = self.measure(&ContactRecord { requested_at: record.requested_at.filter(|_| !is_ticket), ..*record });
         queue.served += u64::from(record.exit.was_served());
         queue.abandoned += u64::from(record.exit == Exit::AbandonedWaiting);
     }
@@ -207,9 +211,12 @@ impl Tally {
         {
             self.classes.entry(record.class).or_default().take(waited, record.ended_at);
         }
-        let for_mail = self.mail.within.get(&name).copied().filter(|_| self.mail.accounts.contains(&record.account));
+        // The record does not say when an e-mail had its reply, which its own target is about.
+        let is_mail = self.mail.within.contains_key(&name) && self.mail.accounts.contains(&record.account);
         let queue = self.queues.entry(name).or_insert_with(|| QueueTally::new(target));
-        queue.take(record, for_mail.unwrap_or(target.within));
+        if !is_mail {
+            queue.take(record, target.within);
+        }
         queue
     }
 

@@ -29,7 +29,7 @@ use recent::Change;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use tidegate_cell::gauge::Gauges;
-use tidegate_model::ids::{SeatId, TenantId};
+use tidegate_model::ids::{ConversationId, SeatId, TenantId};
 use tidegate_model::name::ReasonName;
 use tidegate_model::output::{Gravity, Item, Moved, Output};
 use tidegate_model::policy::Desk;
@@ -41,8 +41,8 @@ use tokio::sync::mpsc;
 /// Batches that wait for the keeper at most; what comes beyond is missed, and counted so.
 pub const BATCHES_MAX: usize = 1_024;
 
-/// Reads the `[desk]` table of a tenant's active policy.
-pub(crate) type DeskOf = Box<dyn Fn(TenantId) -> BoxFuture<Option<(Arc<Desk>, MailTargets)>> + Send + Sync>;
+/// Reads the `[desk]` table of a tenant's active policy, and its open tickets.
+pub(crate) type DeskOf = Box<dyn Fn(TenantId) -> BoxFuture<Option<(Arc<Desk>, MailTargets, Vec<ConversationId>)>> + Send + Sync>;
 /// Log time now: what agents do is timed when the keeper hears of it.
 pub(crate) type LogTime = Box<dyn Fn() -> Timestamp + Send + Sync>;
 
@@ -68,6 +68,7 @@ struct Batch {
 
 enum Event {
     Left(ContactRecord),
+    Ticket(ConversationId),
     WrappedUp(ReasonName),
     Seat(SeatId, Turn),
     Flagged(ReasonName, Gravity, Timestamp),
@@ -104,6 +105,7 @@ impl Feed {
                 Output::Transcript { item: Item::Flagged { rule, gravity, .. }, at, .. } => {
                     Some(Event::Flagged(*rule, *gravity, *at))
                 }
+                Output::Transcript { item: Item::Order { .. }, conversation, .. } => Some(Event::Ticket(*conversation)),
                 Output::Seat { seat, notice } => Turn::of(notice).map(|turn| Event::Seat(*seat, turn)),
                 _ => None,
             });
@@ -215,6 +217,7 @@ async fn keep(inner: Weak<Inner>, mut receiver: mpsc::Receiver<Batch>, tenants: 
                     }
                     tally.lock().left(&record);
                 }
+                Event::Ticket(conversation) => _ = tally.lock().tickets.insert(conversation),
                 Event::WrappedUp(code) => tally.lock().wrapped_up(code),
                 Event::Flagged(rule, gravity, at) => tally.lock().flagged(rule, gravity, at),
                 Event::Seat(seat, turn) => tally.lock().turned(seat, turn, log_time()),
@@ -228,13 +231,14 @@ async fn keep(inner: Weak<Inner>, mut receiver: mpsc::Receiver<Batch>, tenants: 
 
 /// Reads the targets of a tenant; what cannot be read leaves them as they are.
 async fn aim(inner: &Weak<Inner>, tenant: TenantId, desk_of: &DeskOf) {
-    if let Some((desk, mail)) = desk_of(tenant).await
+    if let Some((desk, mail, tickets)) = desk_of(tenant).await
         && let Some(inner) = inner.upgrade()
     {
         let tally = inner.tally(tenant);
         let mut tally = tally.lock();
         tally.aim(desk);
         tally.mail = mail;
+        tally.tickets.extend(tickets);
     }
 }
 

@@ -287,10 +287,12 @@ impl Centre for NodeCentre {
             let of_mail = mail_targets.get(&queue).filter(|_| channel(&scope.channels, account) == "email");
             of_mail.copied().unwrap_or_else(|| target(&desk, queue).within)
         };
+        let is_mailbox = |account: &AccountId| !mail_targets.is_empty() && channel(&scope.channels, *account) == "email";
+        let mailboxes: Vec<_> = scope.channels.keys().copied().filter(is_mailbox).collect();
         let names = self.names(&desk)?;
         let mut rows = BTreeMap::new();
         for ((start, queue, account), counts) in
-            demand(&self.history, self.tenant, &starts[skipped..], within).map_err(unreadable)?
+            demand(&self.history, self.tenant, &starts[skipped..], &mailboxes, within).map_err(unreadable)?
         {
             let channel = channel(&scope.channels, account);
             let row = rows.entry((start, queue, channel)).or_insert_with(|| Volume {
