@@ -11,6 +11,8 @@ use tidegate_http::Problem;
 use tidegate_model::port::{CustomerGrant, TranscriptItem};
 use tidegate_model::{AccountId, ConversationId, SeatId, TenantId, Timestamp};
 
+pub use crate::phone_zones::{night_left, number_prefixes, zones_of_number};
+
 pub use crate::call_script::{Audio, CallScript, OnMachine};
 pub use crate::campaign_message::content::{MessageContent, MessageKind, fill_placeholders};
 pub use crate::campaign_message::keyword::Keyword;

@@ -60,6 +60,7 @@ pub mod names;
 mod node;
 pub mod openapi;
 mod outbound;
+mod phone_zones;
 pub mod problem;
 pub mod provider;
 mod provider_accounts;

@@ -84,7 +84,12 @@ impl State {
                 self.respond(&message, self.customer_status, from);
                 self.ringing.extend((self.customer_status == RINGING).then_some((message, from)));
             }
-            "INVITE" if user(&message).starts_with('+') => self.respond(&message, self.customer_status, from),
+            "INVITE" if user(&message).starts_with('+') => {
+                if self.customer_status == 486 {
+                    self.respond(&message, RINGING, from);
+                }
+                self.respond(&message, self.customer_status, from);
+            }
             "INVITE" if self.picks_up.as_deref() != Some(user(&message)) => {
                 self.respond(&message, RINGING, from);
                 self.ringing.push((message, from));

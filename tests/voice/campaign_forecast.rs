@@ -163,6 +163,7 @@ fn results_replace_the_guess() {
     start(&centre, &calls);
     for _ in 0..30 {
         let invite = customer.expect("INVITE");
+        customer.reply(&invite, "180 Ringing", "");
         customer.reply(&invite, "486 Busy", "");
     }
     until("all results", || (centre.get(&format!("/v1/tenants/1/{calls}"))["counts"]["attempts"] == 30).then_some(()));

@@ -31,6 +31,24 @@ fn an_agent_who_hangs_up_during_the_announcement_ends_their_own_call() {
     assert!(centre.seat(1)["presence"] == "ready" && !colleague.has("INVITE"));
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_call_on_a_phone_outlasts_the_agents_desk() {
+    let mut agent = Phone::new(AGENT);
+    let site = site("", &phones(&[agent.uri()]));
+    site.edit("tidegate.toml", "data_dir = \"data\"", "data_dir = \"data\"\ndesk.lease_s = 1");
+    let centre = Centre::of(site);
+    let desk = centre.node.desk("Lin").await;
+    centre.act(1, &json!({ "act": "ready" }));
+    let mut caller = centre.call();
+    agent.answers();
+    caller.hears(&[AGENT]);
+    drop(desk);
+    tokio::time::sleep(std::time::Duration::from_secs(3)).await;
+    assert!(!agent.has("BYE") && centre.seat(1)["claims"][0].is_object(), "{}", centre.seat(1));
+    caller.hangs_up();
+    until("the end of the lease", || (centre.seat(1)["presence"] == "signed_out").then_some(()));
+}
+
 #[test]
 fn a_carriers_failures_cost_a_callback_no_attempt() {
     let [mut customer, mut agent] = [CALLER, AGENT].map(Phone::new);

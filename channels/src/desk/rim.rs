@@ -440,9 +440,12 @@ async fn let_go(desk: Arc<DeskService>, hold: Hold) {
     lease(desk, tenant, seat, connection).await;
 }
 
-/// Waits out the lease; ends it if nobody came.
+/// Waits out the lease; ends it if nobody came. A call needs no desk, and notices by itself when its audio is lost.
 async fn lease(desk: Arc<DeskService>, tenant: TenantId, seat: SeatId, connection: u128) {
     sleep(desk.shared.config.desk.lease).await;
+    while desk.shared.desk_port.status(tenant, seat).await.is_ok_and(|status| status.is_in_call && !status.linked) {
+        sleep(desk.shared.config.desk.lease).await;
+    }
     let Some(mut link) = seat_lock(&desk, tenant, seat).await else { return };
     if link.connection != connection || link.live {
         return;

@@ -32,6 +32,7 @@ mod outreach;
 pub mod phone;
 mod probe;
 mod prompts;
+mod quiet_hours;
 mod recording;
 mod redirect;
 mod refusals;

@@ -8,6 +8,7 @@ use crate::config::is_number;
 use crate::exchange::{Exchange, Key};
 use crate::line::Line;
 use crate::log::{ERASED, Log, is_campaign_call};
+use crate::quiet_hours::QuietHours;
 use crate::{lost, recording};
 use futures_util::StreamExt;
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,6 +37,7 @@ type Bots = BTreeMap<TenantId, BTreeMap<SeatId, AccountId>>;
 
 pub async fn run(exchange: Arc<Exchange>) {
     let (mut silent, mut bots) = (BTreeMap::new(), Bots::new());
+    let mut quiet_hours = QuietHours::default();
     let (mut next_search, mut next_round) = (Instant::now(), Instant::now());
     loop {
         let mut tenants = std::mem::take(&mut *exchange.woken.lock());
@@ -51,7 +53,7 @@ pub async fn run(exchange: Arc<Exchange>) {
             if searches && exchange.node.leads(tenant) {
                 find_offers(&exchange, tenant).await;
             }
-            let swept = sweep(&exchange, tenant, &mut silent).await;
+            let swept = sweep(&exchange, tenant, &mut silent, &mut quiet_hours).await;
             if let Err(error) = swept.and(keep_bots(&exchange, tenant, &mut bots).await) {
                 tracing::debug!(%tenant, ?error, "calls will be looked at again");
             }
@@ -66,7 +68,12 @@ pub async fn run(exchange: Arc<Exchange>) {
     }
 }
 
-async fn sweep(exchange: &Arc<Exchange>, tenant: TenantId, silent: &mut BTreeMap<NodeId, Instant>) -> Result<(), PortError> {
+async fn sweep(
+    exchange: &Arc<Exchange>,
+    tenant: TenantId,
+    silent: &mut BTreeMap<NodeId, Instant>,
+    quiet_hours: &mut QuietHours,
+) -> Result<(), PortError> {
     let (node, has_lines) = (&exchange.node, !exchange.lines_of(tenant).is_empty());
     let mut views = match node.calls(tenant).await {
         // The tenant itself is gone, and nothing else would end its calls.
@@ -89,6 +96,7 @@ async fn sweep(exchange: &Arc<Exchange>, tenant: TenantId, silent: &mut BTreeMap
         Some(holder) => holder == me || leads && silent.get(&holder).is_some_and(|since| since.elapsed() > SILENCE),
         None => leads && (exchange.line(tenant, view.account).is_some() || exchange.is_deleted((tenant, view.account))),
     });
+    let kept = quiet_hours.keep(exchange, tenant, &views).await;
     let settling = views.into_iter().map(|view| settle(Arc::clone(exchange), tenant, view)).collect::<Vec<_>>();
     let settled: Vec<_> = futures_util::stream::iter(settling).buffer_unordered(AT_ONCE).collect().await;
     let offered: Vec<Key> = exchange.offered.lock().extract_if(.., |(of, _)| *of == tenant).collect();
@@ -96,7 +104,7 @@ async fn sweep(exchange: &Arc<Exchange>, tenant: TenantId, silent: &mut BTreeMap
     for key in offered.into_iter().filter(|_| leads) {
         ring(exchange, key).await;
     }
-    settled.into_iter().collect()
+    settled.into_iter().chain([kept]).collect()
 }
 
 /// Keeps the seats of a tenant's bots ready, and signs out those whose bot was removed.

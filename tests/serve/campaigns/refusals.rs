@@ -1,6 +1,6 @@
 //! A carrier that refuses every call, rows that are reopened, and a customer who calls back.
 
-use super::trunk::{BUSY, Trunk, centre, idles, notice, number, results, rows, sign_in, start};
+use super::trunk::{BUSY, BUSY_AT_ONCE, Trunk, centre, idles, notice, number, results, rows, sign_in, start};
 use super::{Client, site_with};
 use crate::voice::phone::Phone;
 use crate::voice::{dial, phones};
@@ -26,11 +26,13 @@ fn a_run_of_refusals_holds_the_campaign_and_uses_up_no_row() {
 
 #[test]
 fn a_carrier_that_rings_nobody_holds_the_campaign() {
-    let (trunk, _site, _node, api) = centre();
-    trunk.answers("+", 480);
-    let campaign = start(&api, notice("May", json!({ "attempts_max": 1, "attempts_per_minute": 3_000 })), rows(200));
-    let held = idles(&api, &campaign, "channel_unavailable");
-    assert!(held["counts"]["results"]["no_answer"].as_u64() <= Some(10), "{held}");
+    for (status, result) in [(480, "no_answer"), (BUSY_AT_ONCE, "busy")] {
+        let (trunk, _site, _node, api) = centre();
+        trunk.answers("+", status);
+        let campaign = start(&api, notice("May", json!({ "attempts_max": 1, "attempts_per_minute": 3_000 })), rows(200));
+        let held = idles(&api, &campaign, "channel_unavailable");
+        assert!(held["counts"]["results"][result].as_u64() <= Some(10), "{held}");
+    }
 }
 
 #[test]

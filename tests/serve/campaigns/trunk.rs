@@ -10,7 +10,9 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::UNIX_EPOCH;
 
 pub(super) const RINGS: u16 = 180;
+/// The phone is reached first.
 pub(super) const BUSY: u16 = 486;
+pub(super) const BUSY_AT_ONCE: u16 = 600;
 
 pub(crate) struct Trunk {
     address: SocketAddr,
@@ -37,7 +39,8 @@ impl Trunk {
             let mut bytes = [0; 8_192];
             while let Ok((length, from)) = socket.recv_from(&mut bytes) {
                 let response = state.lock().expect("not poisoned").respond(&String::from_utf8_lossy(&bytes[..length]));
-                response.inspect(|text| drop(socket.send_to(text.as_bytes(), from)));
+                let rings = response.as_ref().and_then(|text| Some(format!("SIP/2.0 180{}", text.strip_prefix("SIP/2.0 486")?)));
+                rings.into_iter().chain(response).for_each(|text| drop(socket.send_to(text.as_bytes(), from)));
             }
         });
         trunk

@@ -111,10 +111,10 @@ impl Connection {
         false
     }
 
-    /// Whether the carrier gave up on it without ringing. The customer's phone may be off.
+    /// Whether the carrier gave up on it without ringing. The customer's phone may be off or busy, or the trunk may be full.
     pub(super) fn is_unrung(&self) -> bool {
         let sip = self.summary();
-        matches!(sip.status, Some(408 | 480 | 487)) && sip.provisional <= Some(100)
+        matches!(sip.status, Some(408 | 480 | 486 | 487 | 600)) && sip.provisional <= Some(100)
     }
 
     /// Whether the carrier was silent, or refused the call for a reason of its own, before it rang.
