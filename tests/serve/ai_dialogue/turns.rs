@@ -156,6 +156,23 @@ async fn a_burst_gets_its_answer_also_after_a_restart() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_statement_in_a_burst_is_not_passed_over() {
+    let shop = Shop::start("http");
+    let site = shop_with_faqs(&shop);
+    let node = site.start();
+    for burst in ["我的订单被扣了两次钱|在吗", "I was charged twice for my last order|thanks", "我的订单被扣了两次钱|怎么开发票"]
+    {
+        let mut customer = Customer::visitor(&node).await;
+        for message in burst.split('|') {
+            customer.says(&node, message).await;
+        }
+        let reply = customer.hears(&node, "").await;
+        let signs = ["换个说法", "您想问的是", "rephrase", "Did you mean", "“我的订单被扣了两次钱”还需要处理"];
+        assert!(signs.iter().any(|sign| reply.contains(sign)), "{burst}: {reply}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn only_a_customer_whose_last_question_was_answered_counts_as_contained() {
     let shop = Shop::start("http");
     let site = shop_with_faqs(&shop);

@@ -7,6 +7,7 @@
 mod forms;
 mod language;
 mod message;
+mod notices;
 mod progress;
 mod smalltalk;
 mod speech;
@@ -26,6 +27,7 @@ use crate::mind::{BEFORE_MAX, Line, Modes, Question, Speaker};
 use crate::services::{Note, Services};
 use language::ReplyLanguage;
 use message::{Content, Message};
+use notices::Notices;
 use progress::{Checkpoint, Progress};
 pub(crate) use progress::{LastProgress, Route};
 use speech::without_label;
@@ -154,6 +156,9 @@ pub(crate) struct Talk {
     pub promises_with_transfer: bool,
     /// The newest message after which it has waited for more.
     paused_after: u32,
+    /// A statement of the open burst that had no answer, and was taken for background to what follows.
+    remark: Option<String>,
+    notices: Notices,
     /// The channel knows where to reach the customer, also after they have left.
     has_address: bool,
     /// The channel could not deliver one of its messages.
@@ -234,6 +239,8 @@ impl Talk {
             logs_turns: false,
             promises_with_transfer: false,
             paused_after: 0,
+            remark: None,
+            notices: Notices::default(),
             has_address: false,
             is_undelivered: false,
             signature: Vec::new(),
@@ -308,6 +315,7 @@ impl Talk {
         let text = || String::from_utf8_lossy(&item.body).into_owned();
         self.written_at = item.at;
         self.follow_proposal(item);
+        self.notices.read(item);
         if item.item != Item::FromCustomer {
             self.choices.read(item);
         }
@@ -410,6 +418,7 @@ impl Talk {
 
     fn take_reply(&mut self, n: u32, seat: SeatId, text: &str) {
         let is_own = seat == self.seat;
+        self.remark = None;
         self.answer = if is_own { n } else { 0 };
         // The label is for customers.
         self.line(n, Speaker::Agent, without_label(text).to_owned());
@@ -557,6 +566,9 @@ impl Talk {
             self.heard.clear();
             return handed_over;
         }
+        if !self.heard.is_empty() && self.asked == Asked::No && self.repeat_notices() {
+            return None;
+        }
         self.advance(modes)
     }
 
@@ -660,6 +672,7 @@ impl Talk {
     pub(crate) fn lost(&mut self) {
         self.deeds.clear();
         self.is_doubted = false;
+        self.remark = None;
         (self.mine, self.handing, self.tries_subject) = (false, None, false);
         (self.progress, self.staged, self.form_due, self.asked) = (Progress::default(), None, None, Asked::No);
     }
@@ -681,9 +694,8 @@ mod tests {
     use tidegate_answers::signals::Topic;
     use tidegate_model::output::HandOver;
 
-    #[test]
-    fn an_earlier_message_waits_until_a_writes_question_has_ended() {
-        let agent = AiAgent {
+    fn agent() -> AiAgent {
+        AiAgent {
             people: QueueName::of("people"),
             skilled: std::collections::BTreeMap::new(),
             modes: Modes::default(),
@@ -692,7 +704,12 @@ mod tests {
             silence: Millis(60_000),
             leaves_asides: false,
             limits: crate::gate::GateLimits::default(),
-        };
+        }
+    }
+
+    #[test]
+    fn an_earlier_message_waits_until_a_writes_question_has_ended() {
+        let agent = agent();
         let item = |n, item, body: &str| TranscriptItem { n, at: Timestamp(0), item, body: body.as_bytes().into() };
         let step = Item::Annotated { kind: tidegate_model::annotation::Annotation::ToolCall };
         let asked = [
@@ -713,6 +730,30 @@ mod tests {
             }
             assert!(matches!(talk.next(&agent.modes), Wants::Question(_, question) if question.text == "When do you open?"));
         }
+    }
+
+    #[test]
+    fn an_outcome_that_did_not_arrive_is_told_once_when_the_customer_writes_again() {
+        let item = |n, item, body: &str| TranscriptItem { n, at: Timestamp(0), item, body: body.as_bytes().into() };
+        let mut items = vec![
+            item(1, Item::Annotated { kind: tidegate_model::annotation::Annotation::ToolCall }, r#"{"state":"rejected"}"#),
+            item(2, Item::Explained { of: 1, about: About::Answer }, "Refund: not approved"),
+            item(3, Item::Undelivered { n: 2, why: tidegate_model::provider::Undelivered::TooLate }, ""),
+            item(5, Item::Began { contact: tidegate_model::ContactId(2) }, ""),
+            item(6, Item::Assigned { seat: SeatId(9) }, ""),
+            item(7, Item::FromCustomer, "Where is my refund?"),
+        ];
+        let talk_of = |items: &[TranscriptItem]| {
+            let mut talk = Talk::new(ClaimId(1), SeatId(9), &agent(), Timestamp(0));
+            talk.mark(false);
+            talk.read(items, 64);
+            (talk.next(&agent().modes), talk.deeds)
+        };
+        let (_, deeds) = talk_of(&items);
+        assert!(deeds.iter().any(|deed| matches!(deed, Deed::Say(text) if text.ends_with("Refund: not approved"))), "{deeds:?}");
+        assert!(matches!(deeds.back(), Some(Deed::HandOver(_))), "{deeds:?}");
+        items.insert(3, item(4, Item::FromSeat { seat: SeatId(9) }, "Refund: not approved"));
+        assert!(matches!(talk_of(&items).0, Wants::Question(..)));
     }
 
     /// A name that one side changed alone would be counted as a topic.

@@ -98,6 +98,20 @@ impl Talk {
         self.logs_turns && !self.is_mail() && !self.is_on_call && (self.heard.len() > 1 || self.paused_after != message.n)
     }
 
+    /// Lets the reply to the oldest message cover all later ones, if there are some and they are only small talk.
+    pub(super) fn absorb_small_talk(&mut self) -> bool {
+        let is_small_talk = |message: &Message| {
+            matches!(message.content, Content::Text | Content::MayConfirm) && !message.is_card() && self.formula(message).is_some()
+        };
+        let last =
+            self.heard.back().map(|last| last.n).filter(|_| self.heard.len() > 1 && self.heard.iter().skip(1).all(is_small_talk));
+        if let Some(n) = last {
+            self.heard.truncate(1);
+            self.heard[0].n = n;
+        }
+        last.is_some()
+    }
+
     /// Leaves the reply to the next message, or waits for one. `entries` are the choices that its look-up has found.
     pub(super) fn await_rest(&mut self, message: &Message, entries: Option<Vec<FaqAnswer>>) -> Option<Wants> {
         if self.heard.len() == 1 {
@@ -105,9 +119,9 @@ impl Talk {
             return Some(Wants::Job(self.wait(), Job::Pause(entries)));
         }
         if entries.is_some() {
-            drop(self.pop())
+            self.remark = Some(self.pop());
         } else {
-            self.recall()
+            self.recall();
         }
         self.log_turn(TurnKind::Courtesy);
         None

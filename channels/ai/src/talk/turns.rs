@@ -5,7 +5,7 @@
 use super::status::{Status, TurnKind};
 use super::{Asked, Content, Deed, Message, Talk, Wants, without_label};
 use crate::answering::FaqAnswer;
-use crate::choices::{Choices, Chosen};
+use crate::choices::{Choices, Chosen, escape_markdown};
 use crate::jobs::{Job, Output};
 use crate::letter;
 use crate::mind::{Modes, Question, Speaker};
@@ -20,6 +20,10 @@ use tidegate_model::output::{HandOver, HandOverReason};
 
 const LABEL_CHARS_MAX: usize = 200;
 const NONE_OF_THESE: [&str; 2] = ["None of these", "都不是"];
+const ABOUT_REMARK: [&str; 2] = [
+    "If you still need help with “TEXT”, please tell me more, or type \"agent\".",
+    "如果“TEXT”还需要处理，请再说明一下，或输入“人工”。",
+];
 const CLOSED: [&str; 2] = ["That question is no longer open. What can I do for you?", "该问题已结束。请问有什么可以帮您？"];
 
 impl Talk {
@@ -196,7 +200,9 @@ impl Talk {
             && !message.is_menu_click()
             && Act::of(&message.text) == Act::Remark
         {
-            return self.await_rest(&message, Some(entries.clone()));
+            if !self.absorb_small_talk() {
+                return self.await_rest(&message, Some(entries.clone()));
+            }
         }
         self.use_output(output, modes);
         None
@@ -243,8 +249,12 @@ impl Talk {
                     turn => self.turn(turn),
                 }
             }
-            Output::Answer(found, action) => {
+            Output::Answer(mut found, action) => {
                 let text = self.pop();
+                if let Some(remark) = self.remark.take().filter(|_| action.is_none()) {
+                    let remark = escape_markdown(&remark.chars().take(LABEL_CHARS_MAX).collect::<String>());
+                    found.text = format!("{}\n{}", found.text, self.pick(ABOUT_REMARK).replace("TEXT", &remark));
+                }
                 self.act(&text, found, action, &Map::new(), modes);
             }
             Output::PartOfAnswer(..) if self.is_mail() => self.give_up_on_oldest(Reason::Misses),

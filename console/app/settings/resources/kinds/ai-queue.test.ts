@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { followPeopleQueue, prepareRouting, restoreDefaultQueue } from "./ai-queue";
+import { addAiQueue, followPeopleQueue, prepareRouting, restoreDefaultQueue } from "./ai-queue";
 
 const support = { name: "support", wrap_up: "15s" };
 const assistant = { name: "assistant", wrap_up: "15s", step: [{ name: "ai", who: "ai" }, { name: "people", who: "not ai" }] };
@@ -24,4 +24,10 @@ test("hand-over queues are closed to an AI agent, and with the first one so is e
   expect(prepareRouting(open, { people: "sales" }, false)).toEqual(closed);
   expect(prepareRouting(open, { people: "sales" }, true)).toEqual([...closed, { path: "/queue/1/step", value: [{ name: "people", who: "not ai" }] }]);
   expect(prepareRouting(open, { queues: { price: "sales" }, skills: { sales: 5 } }, false)).toEqual([{ path: "/queue/0/step/0/who", value: "not ai" }, closed[1]]);
+});
+
+test("an AI agent that was full may still take a waiting customer", () => {
+  const later = (step: object[]): unknown => (addAiQueue({ queue: [{ name: "support", step }] }, "support", { en: "AI", zh: "AI" })[1].value as { step: unknown[] }).step.slice(1);
+  expect(later([])).toEqual([{ name: "people" }]);
+  expect(later([{ name: "a", requires: { sales: 5 }, lasts: "9s" }])).toEqual([{ name: "a", lasts: "9s", who: "sales >= 5 or ai" }]);
 });

@@ -29,6 +29,14 @@ function stepsForPeople(queue: Table, skills: unknown): Step[] {
     (eligible([agent], [step])?.length ? { ...step, who: step.who?.trim() ? `(${step.who}) and not ai` : "not ai" } : step));
 }
 
+/** A customer who found the AI agent full must still get it when it has room, because nobody else may be there. */
+function openToAi({ who, requires, ...step }: Step): Step {
+  // These refer to the step's own requirement.
+  if (step.relax ?? step.lender) return { who, requires, ...step };
+  const people = [...Object.entries(requires ?? {}).map(([skill, level]) => `${skill} >= ${String(level)}`), ...(who?.trim() ? [`(${who})`] : [])];
+  return who === "not ai" && people.length === 1 ? step : { ...step, who: `${people.join(" and ")} or ai` };
+}
+
 /**
  * The changes that an AI agent with these settings needs. Its hand-over queues must not offer a contact to it again.
  * Before a tenant's first AI agent, a step for anyone meant any person, so it keeps that meaning in the other queues too.
@@ -47,13 +55,13 @@ export function prepareRouting(policy: Table, settings: Table, isFirst: boolean,
   return changes.length === 0 || declaresSkill ? changes : [{ path: "/skills/-", value: "ai" }, ...changes];
 }
 
-/** The changes that add a queue where the AI agent is asked first, and then whoever serves the queue `people`. */
+/** The changes that add a queue where the AI agent is asked first, and then it or whoever serves the queue `people`. */
 export function addAiQueue(policy: Table, people: string, labels: { en: string; zh: string }): Change[] {
   if (aiQueuesOf(policy).length > 0) return [];
   const queues = listOf(policy.queue).map(tableOf);
   const name = freeName("assistant", queues.map((queue) => String(queue.name)));
   const model = queues.find((queue) => queue.name === people) ?? {};
-  const theirs = stepsForPeople(model, {});
+  const theirs = stepsForPeople(model, {}).map(openToAi);
   const first = { name: freeName("ai", theirs.map((step) => String(getAt(step, "/name")))), who: "ai", lasts: "5s", skip_if: "no-seat" };
   const inherited = Object.fromEntries(Object.entries(model).filter(([key]) => INHERITED.includes(key)));
   return [
