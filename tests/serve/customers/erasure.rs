@@ -6,7 +6,7 @@ use crate::serve::configured::Site;
 use crate::serve::erased::lists_of;
 use crate::serve::mail::letter;
 use crate::serve::resources::{column, post};
-use crate::serve::talk::take;
+use crate::serve::talk::{soon, take};
 use crate::serve::workplace::{ask, get, ok, text};
 use crate::support::mail::SUPPORT;
 use crate::support::node::Node;
@@ -92,6 +92,25 @@ fn an_erased_conversation_does_not_erase_whoever_takes_its_address_afterwards() 
     for conversation in &later {
         assert_eq!(erase(conversation).json()["conversations"], json!([conversation]));
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_second_erasure_takes_what_an_agent_wrote_after_the_first() {
+    let site = Site::new();
+    let node = site.start();
+    let conversation = contact(&node, "u7");
+    let mut lin = node.desk("Lin").await;
+    soon("ready", lin.ready()).await;
+    let claim = take(&mut lin).await;
+    let erase = || post(&node, ADMIN, "~/customers/u7/erase", json!({}));
+    assert_eq!(erase().status, 200);
+    soon("the reply", lin.send_text(&claim.claim, "Done, Wei Zhang")).await;
+    soon("the end", lin.end(&claim.claim)).await;
+    let transcript = || get(&node, ADMIN, &format!("~/conversations/{conversation}/messages")).to_string();
+    assert!(transcript().contains("Wei Zhang"));
+    assert_eq!(erase().json()["conversations"], json!([conversation]));
+    assert!(!transcript().contains("Wei Zhang"));
+    erase().problem(404, "unknown-customer");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -537,7 +537,8 @@ async fn resident(api: &Api, tenant: TenantId, id: ConversationId) -> Result<Con
     let view = api.node(tenant).query(tenant, move |machine| machine.conversation(id)).await;
     view.map_err(|error| Problem::of_port(&error))?.ok_or_else(|| {
         let detail = "the conversation is not active: it never began here, or was closed after inactivity; start it again with POST \
-             conversations and the same account and customer. Its transcript is still available under messages";
+             conversations and the same account and customer, or create another task with POST contacts. Its transcript is still \
+             available under messages";
         Problem::not_found("unknown-conversation", detail)
     })
 }

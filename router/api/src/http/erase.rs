@@ -18,16 +18,19 @@ use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use tidegate_feature::internal::kinds::{self, OnErase};
+use tidegate_history::Search;
 use tidegate_history::internal::{CallSearch, chat_sender, conversations_with_mail_from, list_calls};
 use tidegate_http::Problem;
 use tidegate_model::Timestamp;
 use tidegate_model::ids::{ConversationId, CustomerId, TenantId};
 use tidegate_model::output::CustomerChange;
 use tidegate_model::port::{BoxFuture, Ingress as _};
+use tidegate_node::internal::erase_conversation;
 use tidegate_node::node::{Erased, NodeHandle};
 use tidegate_people::internal::{Customer, ERASED_REASON, ErasurePlan, Error, Identity, Removal, announce};
+use tidegate_store::internal::customer_of;
 use tidegate_store::internal::is_record_key;
 use tidegate_store::keys::{EraseError, Whom};
 use utoipa::ToSchema;
@@ -38,6 +41,8 @@ const BODY_BYTES_MAX: usize = 1_024;
 const PURGE_WAIT: std::time::Duration = std::time::Duration::from_secs(10);
 /// How long it waits for the search for the customer's e-mails in other conversations.
 const SEARCH_WAIT: std::time::Duration = std::time::Duration::from_secs(10);
+/// How many of a customer's newest contacts may have been open at an earlier erasure.
+const LATE_CONTACTS_MAX: usize = 100;
 /// Longer than a working history takes to store an entry.
 const HISTORY_DELAY: std::time::Duration = std::time::Duration::from_millis(2_500);
 /// Conversations that the audit's record names.
@@ -231,6 +236,24 @@ async fn wrote_in(
     let search = api.read_history(tenant, move |history| conversations_with_mail_from(history, tenant, &senders));
     let found = tokio::time::timeout(SEARCH_WAIT, search).await.ok().and_then(Result::ok);
     found.map(|(conversations, is_complete)| (Vec::from_iter(conversations), is_complete)).unwrap_or_default()
+}
+
+/// Erases what agents have written to these customers since an earlier erasure. Its key names no customer, so only the history leads to it.
+async fn erase_late_replies(api: &Api, tenant: TenantId, whose: &[Whom]) -> Result<Vec<ConversationId>, Problem> {
+    let customers: Vec<_> = whose.iter().filter_map(|whom| if let Whom::Customer(id) = whom { Some(*id) } else { None }).collect();
+    let Some(keys) = api.node(tenant).keys().cloned().filter(|_| !customers.is_empty()) else { return Ok(Vec::new()) };
+    let search = api.read_history(tenant, move |history| {
+        let mut search = Search::default();
+        search.among = Some((customers, Vec::new()));
+        search.max = LATE_CONTACTS_MAX;
+        let found = history.search(tenant, &search)?.0.into_iter().map(|found| found.contact.conversation);
+        Ok(found.filter(|id| customer_of(&keys, tenant, *id) == Ok(Some(CustomerId::NONE))).collect::<BTreeSet<_>>())
+    });
+    let mut erased = Vec::new();
+    for conversation in tokio::time::timeout(SEARCH_WAIT, search).await.ok().and_then(Result::ok).unwrap_or_default() {
+        erased.extend(erase_conversation(api.node(tenant), tenant, conversation).await.map_err(problem)?);
+    }
+    Ok(erased)
 }
 
 /// The customer whom a path names, if the directory must erase them: they have a record or an address, or their contacts are to end.
@@ -434,6 +457,10 @@ impl Request<'_> {
             }
             None => erase_one_of(node, id, readings, with_linked).await?,
         };
+        let late = erase_late_replies(api, id, &whose).await?;
+        if !late.is_empty() {
+            erased.get_or_insert_with(|| Erased { conversations: Vec::new(), left: Vec::new() }).conversations.extend(late);
+        }
         if let Some(erased) = &erased {
             whose.extend(erased.conversations.iter().copied().map(Whom::Conversation));
             rows.extend(erase_rows(api, id, &whose).await?);
