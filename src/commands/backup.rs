@@ -369,8 +369,16 @@ fn warn_of_erasures(unpacked: &Unpacked, lang: Lang) -> Result<(), Failure> {
     }
     let since = moment(unpacked.manifest.began_ms);
     heard(match lang {
-        Lang::En => writeln!(std::io::stdout(), "customers erased after {since} were restored: erase them again"),
-        Lang::Zh => writeln!(std::io::stdout(), "{since} 之后抹除的客户数据已被恢复：请重新抹除"),
+        Lang::En => writeln!(
+            std::io::stdout(),
+            "customers erased after {since} were restored: erase them again. Tokens revoked and users removed since then work again, \
+             and later opt-outs are lost. To keep all of these, restore with --removals-from and the old data directory"
+        ),
+        Lang::Zh => writeln!(
+            std::io::stdout(),
+            "{since} 之后抹除的客户数据已被恢复：请重新抹除。此后吊销的令牌和移除的用户将重新生效，此后的退订将丢失。\
+             如需保留这些变更，请在恢复时加上 --removals-from 并指定原数据目录"
+        ),
     })
 }
 

@@ -93,7 +93,7 @@ pub const FILES: &[File] = &[
     file(
         "history/history.sqlite",
         Owner::History,
-        Loss::Logged("reports, search and transcripts from before the log's start are lost"),
+        Loss::Logged("reports, search and transcripts from before the log's start are lost, unless the history is in PostgreSQL"),
     ),
     file("history", Owner::History, Loss::Ignored),
     file("retention-clock.json", Owner::History, Loss::Ignored),
