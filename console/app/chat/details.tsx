@@ -42,8 +42,13 @@ export function DetailsForm({ kind, fields }: { kind: DueForm["kind"] | "address
       wantsFocus.value = true;
     });
   }
+  /** An address counts as soon as the visitor leaves its field, because they may never press Save. */
+  function leave({ target }: Event): void {
+    const input = target as HTMLInputElement;
+    if (kind === "address" && input.name === "email" && input.checkValidity()) run(() => saveDetails({ email: input.value.trim() }));
+  }
   return (
-    <form class="chat-form details" data-form={kind} onSubmit={submit}>
+    <form class="chat-form details" data-form={kind} onSubmit={submit} onFocusOut={leave}>
       {kind === "pre-chat" && <p class="hint">{t("form-lead")}</p>}
       {fields.map((field) => (
         <label key={field}>

@@ -19,7 +19,7 @@ function ByEmail(): VNode | null {
   const { email } = profile.value;
   return (
     <>
-      <span class="by-email">{t("by-email")} <bdi>{visibleName(email)}</bdi></span>
+      <span class="by-email">{t(email ? "by-email" : "by-email-ask")} <bdi>{visibleName(email)}</bdi></span>
       {!email && !dueForm.value?.fields.includes("email") && <DetailsForm kind="address" fields={["email"]} />}
     </>
   );

@@ -93,6 +93,7 @@ unread = Unread messages: { $count }
 form-name = Your name
 form-email = Your e-mail
 form-start = Start chat
+by-email-ask = Leave your e-mail address to get our reply there.
 by-email = If you leave, we will reply by e-mail.
 availability-online = We are online
 availability-away = We are away

@@ -93,6 +93,7 @@ unread = { $count } 条未读消息
 form-name = 您的姓名
 form-email = 您的邮箱
 form-start = 开始会话
+by-email-ask = 留下邮箱，即可通过邮件收到回复。
 by-email = 您离开后，我们会回复到您的邮箱。
 availability-online = 客服在线
 availability-away = 客服暂时不在线

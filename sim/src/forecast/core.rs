@@ -101,7 +101,11 @@ impl Model {
             shape,
             width,
             events: effects,
-            day_variance: if level.days.len() < 7 { level.day_variance().max(weekly_variance(&days)) } else { level.day_variance() },
+            day_variance: if level.days.len() < 7 {
+                level.day_variance().max(weekly_variance(&days))
+            } else {
+                level.day_variance()
+            },
         })
     }
 

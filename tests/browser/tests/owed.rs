@@ -1,7 +1,7 @@
 //! Work that is owed to a customer, with a real mail server: it outlasts End chat and a weekend, and tickets reach their customers.
 
 use crate::mail::servers::MailServers;
-use crate::support::{AWAKE, ENTER, chat, desk, says, write};
+use crate::support::{AWAKE, chat, desk, says, write};
 use serde_json::json;
 use tidegate_browser::{Browser, CONFIG, Node};
 
@@ -42,7 +42,10 @@ async fn a_message_outlasts_end_chat_and_tickets_reach_their_customers() {
     write(&browser, "I was charged twice").await;
     browser.until("document.querySelector('main').dataset.stage === 'waiting'").await;
     browser.until(&format!("{} && !document.querySelector('.standing')", says(".nobody", "We have your message"))).await;
-    browser.keys(".nobody [name=email]", &format!("{VISITOR}{ENTER}")).await;
+    browser.until(&says(".by-email", "Leave your e-mail address")).await;
+    // They go back to the message field, and never press Save.
+    browser.keys(".nobody [name=email]", VISITOR).await;
+    browser.until("(document.activeElement.blur(), true)").await;
     browser.until(&says(".by-email", VISITOR)).await;
     click(&browser, "#leave").await;
     click(&browser, ".sure button").await;
@@ -76,8 +79,12 @@ async fn a_message_outlasts_end_chat_and_tickets_reach_their_customers() {
     write(&browser, "Blue or green?").await;
     let letter = servers.read(WRITER, 1);
     assert_eq!(letter["headers"]["subject"], "Re: Teapot");
-    servers.send(&json!({ "text": "Blue, please.", "answers": letter["file"] }));
-    browser.until(&says(".log", "Blue, please.")).await;
+    servers.send(&json!({ "text": format!("Blue, please.{} Or red.", " Blue.".repeat(1_000)), "answers": letter["file"] }));
+    browser
+        .until(
+            "[...document.querySelectorAll('.log .mail:not([data-past] *)')].some((mail) => mail.textContent.includes('Or red.'))",
+        )
+        .await;
     browser.end().await;
 }
 

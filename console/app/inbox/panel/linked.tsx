@@ -47,7 +47,14 @@ function Conversation({ chat, other, onRefused }: { chat: Chat; other: Other; on
     setRead({ from, items: [...items.filter(({ n }) => n <= until), ...(read?.items ?? [])] });
   }
   const isOrigin = sameId(other.conversation, chat.origin.value);
+  async function readNewer(known: NonNullable<typeof read>): Promise<void> {
+    const { items = [] } = await ask(chat, { of: other.conversation, after: known.items.at(-1)?.n ?? known.from });
+    if (items.length > 0) setRead((now = known) => ({ ...now, items: [...now.items, ...items.filter(({ n }) => n > (now.items.at(-1)?.n ?? 0))] }));
+  }
   useEffect(() => void (isOrigin && further().catch(onRefused)), [isOrigin]);
+  // A ticket has only the text of its customer's e-mail. The e-mail itself is here.
+  const answer = chat.items.value.findLast((item) => item.kind === "customer")?.n;
+  useEffect(() => void (isOrigin && read && answer && readNewer(read).catch(onRefused)), [answer, read?.items.length]);
   useEffect(() => void (isOrigin && read && (chat.originItems.value = read.items)), [isOrigin, read]);
   const letter = isOrigin ? read?.items.find((item) => item.kind === "mail" && !item.seat && !item.erased) : undefined;
   const sender = letter && mailOf(letter).data?.from;

@@ -8,6 +8,7 @@ import { ok } from "../../api/client";
 import { desk, staff } from "../../api/session";
 import { visibleName } from "../../lib/text";
 import type { Attachment, Item, Outgoing } from "../../transcript/item";
+import { withMails } from "../../transcript/order";
 import { StaffTranscript } from "../../transcript/staff";
 import { Button } from "../../ui/button";
 import { Empty, Loading } from "../../ui/feedback";
@@ -74,10 +75,14 @@ function Log({ chat }: { chat: Chat }): VNode {
   const isOwnSource = chat.source === "desk";
   const outgoing = useComputed(() => outgoingOf(chat)).value;
   const mention = useComputed(() => mentionSource.entries.find((one) => sameId(one.conversation, chat.conversation))?.mention?.n).value;
+  // The e-mails that a ticket's customer has sent.
+  const letters = useComputed(() => withMails(chat.originItems.value).filter((item) => item.kind === "mail" && !item.seat)).value;
 
   function renderItem(item: Item): VNode | undefined {
     // Whoever arrives may be new on their seat.
     if (["assigned", "joined"].includes(item.kind) && item.seat && !item.ai && !isOwn(item.seat)) lookUp(item.seat, item.at);
+    const letter = item.kind === "customer" && letters.find(({ at, text }) => at === item.at && text === item.text);
+    if (letter) return <MailItem item={letter} />;
     return item.kind === "mail" && isOwnSource ? <MailItem item={item} chat={chat} /> : undefined;
   }
 

@@ -29,9 +29,9 @@ mod work;
 
 pub(crate) use coverage::coverage;
 pub(crate) use erasure::erasure;
-pub(crate) use outdated::outdated;
 pub(crate) use evaluate::{Evaluation, Service, evaluate};
 pub(crate) use leave::{grant_leave, leave_between, revoke_leave};
+pub(crate) use outdated::outdated;
 pub(crate) use publish::amend;
 pub use records::scheduled_pauses;
 pub(crate) use records::{PublishedWeek, current, published, published_between, published_shifts};

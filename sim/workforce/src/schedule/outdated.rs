@@ -22,7 +22,8 @@ pub(crate) fn outdated(cx: &Context, schedule: &Schedule, days: Range<Day>) -> R
         // A version without handle times cannot be scheduled.
         let Ok(expected) = newer.demand(day, 1) else { continue };
         for queue in &schedule.demand.queues {
-            let [Some(old_s), Some(new_s)] = [&schedule.demand, &expected].map(|demand| work_s(demand, &queue.name, day, &zone)) else {
+            let [Some(old_s), Some(new_s)] = [&schedule.demand, &expected].map(|demand| work_s(demand, &queue.name, day, &zone))
+            else {
                 continue;
             };
             if (new_s - old_s).abs() >= CHANGE_MIN_S.max(CHANGE_MIN * old_s) {
