@@ -51,6 +51,12 @@ pub trait Node: Send + Sync + 'static {
         Box::pin(std::future::ready(Ok(Vec::new())))
     }
 
+    /// Every callback that waits for an agent or for its time.
+    fn waiting_callbacks(&self, tenant: TenantId) -> BoxFuture<Result<Vec<CallView>, PortError>> {
+        let _ = tenant;
+        Box::pin(std::future::ready(Ok(Vec::new())))
+    }
+
     /// The callback that a conversation's customer waits for in another conversation.
     fn other_callback(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Result<Option<CallView>, PortError>> {
         let _ = (tenant, conversation);

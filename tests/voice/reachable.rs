@@ -3,7 +3,9 @@
 use super::path::closed;
 use super::phone::Phone;
 use super::{Centre, QUEUES, append, carrier, phones, prompt, site, story};
+use crate::serve::clock::{DAY_S, build_library, shift};
 use crate::serve::configured::Site;
+use crate::serve::history::ALWAYS;
 use crate::support::sip::{AGENT, CALLER, COLLEAGUE, Listener, frames_with, until};
 use serde_json::json;
 
@@ -66,10 +68,47 @@ fn a_carriers_failures_cost_a_callback_no_attempt() {
     for status in ["503 Service Unavailable", "403 Forbidden", "486 Busy"] {
         agent.answers();
         let invite = customer.expect("INVITE");
+        if status.starts_with("403") {
+            customer.reply(&invite, "183 Session Progress", "");
+        }
         customer.reply(&invite, status, "");
         agent.is_hung_up_on();
     }
     assert_eq!(centre.told("ended callback_not_reached").iter().filter(|line| *line == "not_placed").count(), 2);
+    let report = || centre.get(&format!("/v1/tenants/1/reports/responses?{ALWAYS}"))["total"].take();
+    let total = until("the history", || Some(report()).filter(|total| total["unanswered"] == 1));
+    assert_eq!(total["first_response_count"], 0);
+}
+
+#[test]
+fn a_callback_waits_for_the_morning_at_its_number() {
+    let [customer, agent] = [CALLER, AGENT].map(Phone::new);
+    let site = site("callback_key = '1'\ndial = ['+1*']", &(carrier(&customer) + &phones(&[agent.uri()])));
+    for name in ["callback-done", "goodbye"] {
+        prompt(&site, &format!("prompts/en/{name}"), 0.0, 20);
+    }
+    let mut caller = Phone::new(CALLER);
+    caller.local = "<sip:+18085550142@127.0.0.1>;tag=caller".to_owned();
+    let centre = Centre::of(site);
+    let mut caller = centre.call_from(caller);
+    centre.told("queued");
+    caller.presses("1");
+    caller.is_hung_up_on();
+    let conversation = centre.get("/v1/tenants/1/contacts")["contacts"][0]["conversation"].take();
+    let Centre { node, site } = centre;
+    assert!(node.terminate().0.success());
+
+    // 13:00 UTC is 03:00 in Honolulu.
+    let now_s = jiff::Timestamp::now().as_second();
+    let night_s = (now_s / DAY_S + 2) * DAY_S + 13 * 3_600;
+    build_library(&site.path("clock.so"));
+    shift(&site.path("shift"), night_s - now_s);
+    let node = site.serve().env("LD_PRELOAD", site.path("clock.so")).env("CLOCK_SHIFT_FILE", site.path("shift")).start();
+    let centre = Centre { node, site };
+    let path = format!("/v1/tenants/1/conversations/{}/messages", conversation.as_str().expect("an id"));
+    let last_due = || centre.get(&path)["items"].as_array()?.iter().rev().find_map(|item| item["due_ms"].as_i64());
+    let due_ms = until("the callback to be put off", || last_due().filter(|due_ms| *due_ms > night_s * 1_000));
+    assert!((due_ms / 1_000 - night_s - 5 * 3_600).abs() < 120, "08:00 there, not {due_ms}");
 }
 
 #[test]

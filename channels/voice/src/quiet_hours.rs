@@ -7,33 +7,40 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tidegate_channels::internal::night_left;
-use tidegate_model::call::CallView;
 use tidegate_model::input::InboundAct;
 use tidegate_model::output::Item;
 use tidegate_model::port::PortError;
 use tidegate_model::{Millis, TenantId, Timestamp};
+use tokio::time::Instant;
 
 /// The ages at which a callback is put off. A customer who has just asked is awake, and a queue may be open only in their night.
 const AGES: Range<Duration> = Duration::from_hours(1)..Duration::from_hours(7 * 24);
 const CHECK_EVERY: Duration = Duration::from_mins(1);
 
-/// When each callback is to be checked again.
 #[derive(Default)]
-pub(crate) struct QuietHours(BTreeMap<Key, SystemTime>);
+pub(crate) struct QuietHours {
+    checked: BTreeMap<TenantId, Instant>,
+    /// Until when each callback was put off.
+    resting: BTreeMap<Key, SystemTime>,
+}
 
 impl QuietHours {
-    pub(crate) async fn keep(&mut self, exchange: &Exchange, tenant: TenantId, views: &[CallView]) -> Result<(), PortError> {
+    /// Call it often, on the tenant's leader.
+    pub(crate) async fn keep(&mut self, exchange: &Exchange, tenant: TenantId) -> Result<(), PortError> {
+        if self.checked.get(&tenant).is_some_and(|at| at.elapsed() < CHECK_EVERY) {
+            return Ok(());
+        }
         let now = SystemTime::now();
-        self.0.retain(|_, next| *next > now);
-        for view in views.iter().filter(|view| view.is_callback && view.node.is_none() && view.owner().is_none()) {
+        self.checked.retain(|_, at| at.elapsed() < CHECK_EVERY);
+        self.resting.retain(|_, until| *until > now);
+        for view in exchange.node.waiting_callbacks(tenant).await? {
             let key = (tenant, view.conversation);
-            if !self.0.contains_key(&key) {
-                self.0.insert(key, now + CHECK_EVERY);
-                if let Some(left) = put_off(&Log::new(exchange, tenant, view.account, view.conversation), now).await? {
-                    self.0.insert(key, now + left);
-                }
+            if view.node.is_none() && exchange.line(tenant, view.account).is_some() && !self.resting.contains_key(&key) {
+                let left = put_off(&Log::new(exchange, tenant, view.account, view.conversation), now).await?;
+                self.resting.extend(left.map(|left| (key, now + left)));
             }
         }
+        self.checked.insert(tenant, Instant::now());
         Ok(())
     }
 }

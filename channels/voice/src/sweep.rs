@@ -96,7 +96,7 @@ async fn sweep(
         Some(holder) => holder == me || leads && silent.get(&holder).is_some_and(|since| since.elapsed() > SILENCE),
         None => leads && (exchange.line(tenant, view.account).is_some() || exchange.is_deleted((tenant, view.account))),
     });
-    let kept = quiet_hours.keep(exchange, tenant, &views).await;
+    let kept = if leads && has_lines { quiet_hours.keep(exchange, tenant).await } else { Ok(()) };
     let settling = views.into_iter().map(|view| settle(Arc::clone(exchange), tenant, view)).collect::<Vec<_>>();
     let settled: Vec<_> = futures_util::stream::iter(settling).buffer_unordered(AT_ONCE).collect().await;
     let offered: Vec<Key> = exchange.offered.lock().extract_if(.., |(of, _)| *of == tenant).collect();

@@ -110,6 +110,11 @@ pub mod internal {
         tenant.other_callback(conversation)
     }
 
+    /// Every callback that waits for an agent or for its time.
+    pub fn waiting_callbacks(tenant: &crate::Tenant) -> alloc::vec::Vec<tidegate_model::call::CallView> {
+        tenant.waiting_callbacks()
+    }
+
     /// The latest entry that a tenant has begun to handle.
     pub const fn latest_seq(tenant: &crate::Tenant) -> tidegate_model::Seq {
         tenant.seq

@@ -105,6 +105,8 @@ impl Timeline {
             line.carries_first = earlier.awaits_first_response();
         }
         let (mut has_agent, mut is_callback, mut is_voicemail) = (false, false, false);
+        // An agent who takes a call to the customer has not reached them yet.
+        let mut is_outgoing = false;
         // A scheduled task has waited since its start, even if the node was down then and queued it later.
         let mut start = contact.requested_at.filter(|_| began_at < Some(contact.began_at));
         let mut serving = Author { seat: contact.agent, queue: contact.queue };
@@ -156,7 +158,7 @@ impl Timeline {
                     is_with_ai = is_ai(seat, at);
                     // A customer who came in writing is called back in writing, and listening to a voicemail answers nobody.
                     let calls_back = is_callback && (contact.is_call || !has_written);
-                    if (is_call || calls_back) && !is_voicemail && contact.direction != Direction::Outbound {
+                    if (is_call || calls_back) && !is_voicemail && !is_outgoing && contact.direction != Direction::Outbound {
                         line.reply(at, serving, is_with_ai);
                     }
                 }
@@ -164,10 +166,13 @@ impl Timeline {
                     is_voicemail = false;
                     line.reply(at, serving, is_with_ai);
                 }
-                Item::Call { event: CallEvent::Started | CallEvent::Dialled, .. } => is_call = true,
+                Item::Call { event: CallEvent::Started | CallEvent::Dialled, seat } => {
+                    is_call = true;
+                    is_outgoing = !seat.is_none();
+                }
                 Item::CallbackAsked { .. } => is_callback = true,
                 Item::Recording { is_voicemail: true } => (is_voicemail, has_written) = (true, true),
-                Item::Call { event: CallEvent::Ended, .. } => (is_call, is_callback) = (false, false),
+                Item::Call { event: CallEvent::Ended, .. } => (is_call, is_callback, is_outgoing) = (false, false, false),
                 // An AI agent that hands over has not answered.
                 Item::Transferred if is_with_ai => _ = line.unanswered_since.get_or_insert(at),
                 // The wait that began in the merged conversation goes on here.

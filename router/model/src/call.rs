@@ -49,8 +49,8 @@ pub enum CallEvent {
     Collected,
     /// The call's recording could not be stored, in whole or in part.
     RecordingLost,
-    /// The carrier failed before the customer's phone rang. The seat's callback is tried again later. In its first day, that costs none
-    /// of its attempts.
+    /// The carrier failed before the customer's phone rang. The seat's callback is tried again later. At first, that costs none of its
+    /// attempts.
     NotPlaced,
 }
 

@@ -115,6 +115,10 @@ impl Node for ThisNode {
         Box::pin(self.cells.of(tenant).query(tenant, ringing))
     }
 
+    fn waiting_callbacks(&self, tenant: TenantId) -> BoxFuture<Result<Vec<CallView>, PortError>> {
+        Box::pin(self.cells.of(tenant).query(tenant, tidegate_core::internal::waiting_callbacks))
+    }
+
     fn other_callback(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Result<Option<CallView>, PortError>> {
         Box::pin(self.cells.of(tenant).query(tenant, move |machine| other_callback(machine, conversation)))
     }

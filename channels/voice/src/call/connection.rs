@@ -117,11 +117,11 @@ impl Connection {
         matches!(sip.status, Some(408 | 480 | 486 | 487 | 600)) && sip.provisional <= Some(100)
     }
 
-    /// Whether the carrier was silent, or refused the call for a reason of its own, before it rang.
+    /// Whether the carrier was silent, or refused the call for a reason of its own. It may play an announcement first.
     pub(super) fn was_not_placed(&self, cause: Cause) -> bool {
         let sip = self.summary();
-        let is_carriers = sip.status.map_or(cause != Cause::Agent, |status| matches!(status, 401..=403 | 407 | 408 | 500..600));
-        is_carriers && sip.provisional <= Some(100)
+        let is_silent = sip.status.map_or(cause != Cause::Agent, |status| status == 408) && sip.provisional <= Some(100);
+        is_silent || matches!(sip.status, Some(401..=403 | 407 | 500..600))
     }
 
     /// Makes the call over a route. Its audio comes from the host that is returned.

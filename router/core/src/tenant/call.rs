@@ -239,6 +239,11 @@ impl Tenant {
         self.calls.0.keys().filter_map(|conversation| self.call(*conversation)).chain(callbacks).collect()
     }
 
+    /// Every callback that waits for an agent or for its time. O(callbacks).
+    pub(crate) fn waiting_callbacks(&self) -> Vec<CallView> {
+        self.beside.callbacks.keys().filter_map(|slot| self.call_at(*slot)).filter(|view| view.is_waiting).collect()
+    }
+
     fn call_at(&self, slot: u32) -> Option<CallView> {
         let c = self.conversations.get(slot)?;
         let agent = |engagement: u32| {

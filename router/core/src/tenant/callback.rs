@@ -19,8 +19,8 @@ use tidegate_model::{ContactId, Millis, SeatId, Timestamp};
 
 /// How long a contact that may come back waits for a free ticket before it asks again.
 pub(super) const AGAIN_AFTER: Millis = Millis(60_000);
-/// For how long a carrier's failures cost a callback no attempt.
-const EXCUSED_FOR: Millis = Millis(86_400_000);
+/// For how long a carrier's failures cost a callback no attempt. Its first attempt may come after a long weekend.
+const EXCUSED_FOR: Millis = Millis(5 * 86_400_000);
 
 /// What a customer was promised in place of a wait.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -153,7 +153,7 @@ impl Tenant {
         self.end_callback_attempt(engagement, true)
     }
 
-    /// The carrier has failed. After a day the number itself is the likely cause, and the attempt counts.
+    /// The carrier has failed. After some days the number itself is the likely cause, and the attempt counts.
     pub(super) fn callback_not_placed(&mut self, conversation: u32, seat: SeatId) {
         let is_theirs = |c: &&Conversation| c.owner == Owner::Seat && c.seat == seat && self.is_called_back(conversation);
         if let Some(c) = self.conversations.get(conversation).filter(is_theirs) {
