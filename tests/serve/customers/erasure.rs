@@ -111,6 +111,17 @@ async fn a_second_erasure_takes_what_an_agent_wrote_after_the_first() {
     assert_eq!(erase().json()["conversations"], json!([conversation]));
     assert!(!transcript().contains("Wei Zhang"));
     erase().problem(404, "unknown-customer");
+
+    // By its conversation, that spares the address's next holder.
+    let conversation = contact(&node, "pat@example.com");
+    let claim = take(&mut lin).await;
+    let erase = || post(&node, ADMIN, &format!("~/conversations/{conversation}/erase"), json!({}));
+    assert_eq!(erase().status, 200);
+    soon("the reply", lin.send_text(&claim.claim, "Done, Pat")).await;
+    let sam = create(&node, json!({ "emails": ["pat@example.com"] }));
+    contact(&node, "pat@example.com");
+    assert_eq!(erase().json()["conversations"], json!([conversation]));
+    assert_eq!(read(&node, &format!("/{sam}"))["emails"], json!(["pat@example.com"]));
 }
 
 #[tokio::test(flavor = "multi_thread")]

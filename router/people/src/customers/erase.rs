@@ -16,6 +16,7 @@ use tidegate_model::{CommandId, ConversationId, CustomerId, EventId, ReasonName}
 use tidegate_node::internal::{erase_conversation, tickets_in};
 use tidegate_node::node::Erased;
 use tidegate_store::documents::DocumentError;
+use tidegate_store::internal::customer_of;
 use tidegate_store::keys::{EraseError, Whom};
 
 /// The reason of the contacts that an erasure cancels.
@@ -181,10 +182,15 @@ impl Directory<'_> {
         plan: &ErasurePlan,
         conversation: ConversationId,
     ) -> Result<bool, Error> {
-        if plan.spares(conversation) || self.has_key(conversation).await? {
-            return Ok(plan.spares(conversation));
+        if plan.spares(conversation) {
+            return Ok(true);
         }
-        Ok(!plan.0.divided.is_empty() || self.may_have_come_after(customer, conversation).await?)
+        // A key without a customer may hold only what an agent wrote after an erasure.
+        let owner = self.with_keys(move |keys, tenant| customer_of(keys, tenant, conversation)).await?;
+        if owner.is_some_and(|owner| !owner.is_none()) {
+            return Ok(false);
+        }
+        Ok(owner.is_none() && !plan.0.divided.is_empty() || self.may_have_come_after(customer, conversation).await?)
     }
 
     /// The conversations that an erasure will reach. With `ends_contacts`, their calls are ended first, and log their records.
