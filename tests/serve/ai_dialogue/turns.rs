@@ -167,8 +167,29 @@ async fn a_statement_in_a_burst_is_not_passed_over() {
             customer.says(&node, message).await;
         }
         let reply = customer.hears(&node, "").await;
-        let signs = ["换个说法", "您想问的是", "rephrase", "Did you mean", "“我的订单被扣了两次钱”还需要处理"];
+        let signs = ["换个说法", "您想问的是", "rephrase", "Did you mean", "transferring", "“我的订单被扣了两次钱”还需要处理"];
         assert!(signs.iter().any(|sign| reply.contains(sign)), "{burst}: {reply}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn what_is_said_beside_an_order_number_is_not_dropped() {
+    let shop = Shop::start("http");
+    let site = shop_with_faqs(&shop);
+    let node = site.start();
+    let (mut wei, reply) =
+        converse(&node, Customer::member(&node, "wei").await, "我的订单到哪了？|A1001，你们发错货了还不理人").await;
+    assert!(reply.contains("订单 A1001 已发货"), "{reply}");
+    wei.hears(&node, "转接").await;
+
+    for (name, burst) in
+        [("ada", "hi|I want a refund|B2001|I will sue you, this is a scam"), ("kim", "hi|I want a refund|only for the mug|A1001")]
+    {
+        let mut customer = Customer::member(&node, name).await;
+        for message in burst.split('|') {
+            customer.says(&node, message).await;
+        }
+        customer.handed_over(&node);
     }
 }
 

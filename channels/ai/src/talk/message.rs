@@ -2,6 +2,7 @@
 
 use crate::choices::Chosen;
 use tidegate_answers::internal::form::after_marker;
+use tidegate_answers::signals::{Mood, Signals, Topic};
 use tidegate_model::file::FileHash;
 use tidegate_model::internal::{Fact, FactKind};
 
@@ -38,6 +39,12 @@ pub(super) enum Content {
 }
 
 impl Message {
+    /// Whether it has no anger, and no topic that needs a person.
+    pub(super) fn is_calm(&self) -> bool {
+        let signals = Signals::of(&self.text);
+        self.is_label() || signals.mood != Mood::Angry && signals.topics.iter().all(|topic| topic == Topic::Health)
+    }
+
     /// Whether its words are a button's, and so say nothing of the customer's mood or wishes.
     pub(super) const fn is_label(&self) -> bool {
         matches!(self.chosen, Some(Chosen::Exactly(..) | Chosen::Stale))

@@ -158,6 +158,8 @@ pub(crate) struct Talk {
     paused_after: u32,
     /// A statement of the open burst that had no answer, and was taken for background to what follows.
     remark: Option<String>,
+    /// What the customer said beside a read's arguments. It gets its turn after the result.
+    deferred: Vec<String>,
     notices: Notices,
     /// The channel knows where to reach the customer, also after they have left.
     has_address: bool,
@@ -240,6 +242,7 @@ impl Talk {
             promises_with_transfer: false,
             paused_after: 0,
             remark: None,
+            deferred: Vec::new(),
             notices: Notices::default(),
             has_address: false,
             is_undelivered: false,
@@ -673,6 +676,7 @@ impl Talk {
         self.deeds.clear();
         self.is_doubted = false;
         self.remark = None;
+        self.deferred.clear();
         (self.mine, self.handing, self.tries_subject) = (false, None, false);
         (self.progress, self.staged, self.form_due, self.asked) = (Progress::default(), None, None, Asked::No);
     }

@@ -7,12 +7,16 @@ use crate::choices::{Choices, Chosen, escape_markdown};
 use crate::services::{ToolInfo, ToolOutcome, ToolRequest};
 use serde_json::{Map, Value};
 use tidegate_answers::internal::form::{Event, State};
-use tidegate_answers::internal::{ANYTHING_ELSE, Formula, has_question_word, has_subject};
+use tidegate_answers::internal::{ANYTHING_ELSE, Act, Formula, has_question_word, has_subject};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::output::{HandOverReason, Item};
 use tidegate_model::port::TranscriptItem;
 
 const REFUSALS_MAX: u8 = 2;
+/// The most English words, and Chinese characters, of a phrase such as "I think the order number is".
+const INTRODUCTION: (usize, usize) = (6, 9);
+/// The same for a failed answer such as "no idea".
+const ANSWER: (usize, usize) = (2, 3);
 const CANCEL: [&str; 6] = ["cancel", "stop", "never mind", "取消", "算了", "退出"];
 /// These withdraw the request whatever follows. "Cancel …" may name the tool's own action.
 const NEVER_MIND: [&str; 2] = ["never mind", "算了"];
@@ -122,6 +126,15 @@ impl Talk {
         self.services.as_ref()?.tool(name, self.is_chinese())
     }
 
+    /// Whether the customer has said more since they asked for this write. Only a question can wait until it is confirmed.
+    pub(super) fn is_write_overtaken(&self, call: &Call) -> bool {
+        let is_more = |message: &Message| {
+            is_statement(message) && !has_question_word(&message.text) && !message.text.contains(['?', '？', '吗'])
+        };
+        let is_write = || self.tool(&call.request.tool).is_some_and(|tool| tool.is_write);
+        self.progress.form.is_none() && self.heard.iter().any(|message| !message.is_calm() || is_more(message)) && is_write()
+    }
+
     /// `proposed` are a model's arguments. They are checked like a customer's answers.
     pub(super) fn start_tool(&mut self, name: String, proposed: &Map<String, Value>, opening: &str) {
         let Some(tool) = self.tool(&name) else {
@@ -200,24 +213,29 @@ impl Talk {
         if value.is_none() && is_answer && is_question {
             return;
         }
-        self.pop();
         let bare = message.text.trim_matches(|sign: char| !sign.is_alphanumeric()).to_lowercase();
         let gives_up = value.is_none() && NEVER_MIND.iter().any(|words| bare.starts_with(words));
         if is_answer && !message.is_label() && (CANCEL.contains(&bare.as_str()) || gives_up) {
+            self.pop();
             return self.withdraw();
         }
-        // What comes with the number may limit the request, as "only one of the items" does, and the tool would not heed it.
+        let is_statement = is_answer && is_statement(message) && !self.is_mail();
+        if value.is_none() && is_statement && Act::of(&message.text) == Act::Complaint {
+            return;
+        }
+        self.pop();
         let is_code = asked.is_some_and(|one| one.is_code);
-        if tool.is_write
-            && is_code
-            && value.is_some()
-            && is_answer
-            && !message.is_card()
-            && !self.is_mail()
-            && says_more_than_a_code(&message.text)
-        {
-            self.begun().recall(&message.text);
-            return self.hand_over(HandOverReason::Tool);
+        let more = match value {
+            Some(_) => Some(beside_code(&message.text)).filter(|more| is_code && !more.is_empty()),
+            None => Some(message.text.clone()).filter(|text| is_longer(text, ANSWER)),
+        };
+        if let Some(more) = more.filter(|_| is_statement) {
+            // It may limit the request, as "only one of the items" does, and the tool would not heed it.
+            if tool.is_write {
+                self.begun().recall(&message.text);
+                return self.hand_over(HandOverReason::Tool);
+            }
+            self.deferred.push(more);
         }
         let is_miss = value.is_none() && message.chosen != Some(Chosen::Stale) && !message.is_card();
         if is_miss && self.is_early(message) {
@@ -250,7 +268,10 @@ impl Talk {
             _ if is_in_form => self.resume_form(Event::ToolFailed),
             ToolOutcome::Done(reply, _) => {
                 self.progress.refusals = 0;
-                self.tell(TurnKind::Answer, &escape_markdown(reply.as_deref().unwrap_or(self.pick(ANYTHING_ELSE))), None);
+                let remarks: Vec<_> = self.deferred.extract_if(.., |text| Act::of(text) == Act::Remark).collect();
+                self.remark = Some(remarks.join(", ")).filter(|remarks| !remarks.is_empty()).or(self.remark.take());
+                let reply = self.with_remark(escape_markdown(reply.as_deref().unwrap_or(self.pick(ANYTHING_ELSE))));
+                self.tell(TurnKind::Answer, &reply, None);
             }
             ToolOutcome::AwaitingApproval => self.tell(TurnKind::Answer, self.pick(ANYTHING_ELSE), None),
             ToolOutcome::Declined => self.withdraw(),
@@ -280,10 +301,28 @@ impl Talk {
     }
 }
 
-/// Whether a clause without a digit is about something.
-fn says_more_than_a_code(text: &str) -> bool {
-    let mut clauses = text.split([',', '，', '.', '。', ';', '；', '!', '！', '\n']);
-    clauses.any(|clause| !clause.contains(char::is_numeric) && has_subject(clause) && Formula::of(clause).is_none())
+/// Whether it is the customer's own text, and about something.
+fn is_statement(message: &Message) -> bool {
+    !message.is_card() && !message.is_label() && has_subject(&message.text) && Formula::of(&message.text).is_none()
+}
+
+fn is_longer(text: &str, (words, characters): (usize, usize)) -> bool {
+    text.split_whitespace().count() > words || text.chars().filter(|sign| !sign.is_ascii()).count() > characters
+}
+
+/// The clauses that are about something else than a code.
+fn beside_code(text: &str) -> String {
+    let is_code = |word: &str| word.contains(|sign: char| sign.is_ascii_digit());
+    let own_words = |clause: &str| {
+        let pieces = clause.split_inclusive(|sign: char| !sign.is_ascii_alphanumeric() && sign != '-');
+        let rest: String = pieces
+            .map(|piece| if is_code(piece) { piece.trim_start_matches(|sign: char| sign.is_ascii()) } else { piece })
+            .collect();
+        // A few words beside the code only introduce it.
+        let says_more = !is_code(clause) || is_longer(&rest, INTRODUCTION) || Act::of(&rest) == Act::Complaint;
+        (says_more && has_subject(&rest) && Formula::of(&rest).is_none()).then(|| rest.trim().to_owned())
+    };
+    text.split([',', '，', '.', '。', ';', '；', '!', '！', '\n']).filter_map(own_words).collect::<Vec<_>>().join(", ")
 }
 
 /// A code in the text that the request leaves out, and that is as long as the one it uses.

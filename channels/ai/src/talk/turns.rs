@@ -14,7 +14,7 @@ use serde_json::{Map, Value, json};
 use tidegate_answers::dialogue::{Found, Mode, NOT_SURE, Reason, Turn};
 use tidegate_answers::internal::form::Event;
 use tidegate_answers::internal::{Act, Action, DID_YOU_MEAN, Formula, Steering, has_question_word};
-use tidegate_answers::signals::{Mood, Signals, Topic};
+use tidegate_answers::signals::{Signals, Topic};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::output::{HandOver, HandOverReason};
 
@@ -40,6 +40,10 @@ impl Talk {
         } else if let Asked::Came(output) = std::mem::take(&mut self.asked) {
             return self.take_output(output, modes);
         } else if let Some(call) = self.progress.call.as_ref().filter(|call| call.awaits.is_none()) {
+            if self.is_write_overtaken(call) {
+                self.hand_over(HandOverReason::Tool);
+                return None;
+            }
             let job = Job::Tool { request: call.request.clone(), is_chinese: self.is_chinese() };
             return Some(Wants::Job(self.wait(), job));
         } else if let Some(outcome) = self.outcome_for_form() {
@@ -48,6 +52,10 @@ impl Talk {
             return Some(Wants::Nothing);
         } else if self.is_doubted && self.logs_turns {
             self.take_doubt();
+        } else if self.progress.call.is_none() && !self.deferred.is_empty() {
+            let text = std::mem::take(&mut self.deferred).join(", ");
+            let n = self.progress.handled;
+            self.heard.push_front(Message { n, text, content: Content::Text, chosen: None, is_unclear: false, fact: None });
         } else if let Some(message) = self.heard.front().cloned() {
             return self.take_message(&message, modes);
         } else if let Some(form) = self.queue_form().filter(|_| has_begun && !self.is_guiding() && self.answer == 0) {
@@ -117,8 +125,7 @@ impl Talk {
 
     fn take_text(&mut self, message: &Message, modes: &Modes) -> Option<Wants> {
         let (text, signals) = (message.text.as_str(), Signals::of(&message.text));
-        let is_calm =
-            message.is_label() || signals.mood != Mood::Angry && signals.topics.iter().all(|topic| topic == Topic::Health);
+        let is_calm = message.is_calm();
         if let Some(call) = self.progress.call.take().filter(|_| is_calm) {
             self.answer_argument(call, message);
             return None;
@@ -251,9 +258,8 @@ impl Talk {
             }
             Output::Answer(mut found, action) => {
                 let text = self.pop();
-                if let Some(remark) = self.remark.take().filter(|_| action.is_none()) {
-                    let remark = escape_markdown(&remark.chars().take(LABEL_CHARS_MAX).collect::<String>());
-                    found.text = format!("{}\n{}", found.text, self.pick(ABOUT_REMARK).replace("TEXT", &remark));
+                if action.is_none() {
+                    found.text = self.with_remark(found.text);
                 }
                 self.act(&text, found, action, &Map::new(), modes);
             }
@@ -294,6 +300,13 @@ impl Talk {
                 self.after_confirmation(outcome);
             }
         }
+    }
+
+    /// An answer may not cover a statement that was taken for its background.
+    pub(super) fn with_remark(&mut self, answer: String) -> String {
+        let Some(remark) = self.remark.take() else { return answer };
+        let remark = escape_markdown(&remark.chars().take(LABEL_CHARS_MAX).collect::<String>());
+        format!("{answer}\n{}", self.pick(ABOUT_REMARK).replace("TEXT", &remark))
     }
 
     /// Answers one matter of the oldest message. The rest gets a turn of its own.
