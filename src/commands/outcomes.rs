@@ -255,6 +255,11 @@ fn tell(tenant: TenantId, report: &Report, lang: Lang) -> String {
         (lang.say("answered or abandoned / offered", "离队/请求"), Share { n: level.left_within, of: level.offered }),
     ];
     line(&within, variants.map(|(name, share)| format!("{name} {}", part(share))).join("; "));
+    let meaning = lang.say(
+        "These waits end at assignment, not at the reply. For e-mail against its own target, run `tidegate report queues`.",
+        "以上等待算到分配为止，而非回复。邮件相对其目标的服务水平请运行 `tidegate report queues`。",
+    );
+    line("", meaning.to_owned());
     let resolution = [
         (lang.say("confirmed by the customer", "客户确认已解决"), judged.confirmed),
         (lang.say("no repeat in 7 days", "7 天内未再来"), judged.no_repeat_7d),
