@@ -269,13 +269,34 @@ fn the_handle_time_of_an_incident_or_a_sale_stays_out_of_ordinary_days() {
 #[test]
 fn two_weeks_of_history_leave_out_an_incident_and_show_how_days_vary() {
     let dir = tempfile::tempdir().expect("a directory");
-    for incident in [(6, 4.0, 300), (13, 3.0, 300), (6, 0.2, 300)] {
+    for incident in [(6, 4.0, 300), (13, 3.0, 300), (6, 1.8, 300), (6, 0.2, 300)] {
         let found = answer("forecast", &hourly(&dir, 14, &[incident]), &["--days", "1"]);
         assert_near(&found["series"][0]["days"][0]["expected"], 800.0, 40.0);
         assert!(found["notes"].to_string().contains("incidents"), "{}", found["notes"]);
     }
+    let slow = answer("forecast", &hourly(&dir, 14, &[(6, 1.0, 540)]), &["--days", "1"]);
+    assert_near(&slow["series"][0]["days"][0]["aht_s"], 300.0, 3.0);
+    let saturdays = answer("forecast", &hourly(&dir, 14, &[(1, 0.9, 300), (8, 0.3, 300), (0, 0.2, 300), (7, 0.4, 300)]), &[]);
+    assert!(saturdays["notes"].to_string().contains("2027-01-03 / 2027-01-10"), "{}", saturdays["notes"]);
     let varied: Vec<_> = (0..7).map(|age| (age, if age % 2 == 0 { 1.3 } else { 0.7 }, 300)).collect();
     let found = answer("forecast", &hourly(&dir, 14, &varied), &["--days", "1"]);
     let band = &found["series"][0]["days"][0]["quantiles"];
     assert!(band["q05"].as_f64() < Some(800.0) && band["q95"].as_f64() > Some(1_040.0), "both Mondays: {band}");
+}
+
+#[test]
+fn capacity_repeats_a_sales_handle_time_and_no_incident() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let week = |unusual: &[(i64, f64, u32)], more: &[&str]| {
+        answer("capacity", &hourly(&dir, 28, unusual), &[&["--weeks", "1"], more].concat())["weeks"][0]["agent_hours"]
+            .as_f64()
+            .expect("hours")
+    };
+    let ordinary = week(&[], &[]);
+    assert!((week(&[(6, 3.0, 300)], &[]) / ordinary - 1.0).abs() < 0.02);
+    let events = dir.path().join("events.csv").display().to_string();
+    std::fs::write(&events, "ds,event\n2027-01-04,sale\n2027-01-11,sale\n").expect("written");
+    // Twice the AHT is about 67 more hours of calls.
+    let longer = week(&[(6, 1.0, 600)], &["--events", &events]) - ordinary;
+    assert!((50.0..90.0).contains(&longer), "{longer}");
 }

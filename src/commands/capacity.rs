@@ -1,7 +1,7 @@
 //! `tidegate capacity`: weekly FTE for up to 18 months and a hiring schedule, from interval or daily history.
 
 use super::columns::aligned;
-use super::forecast::inputs::{add_holidays, irregular_days, read_events};
+use super::forecast::inputs::{add_holidays, incident_note, irregular_days, read_events};
 use super::forecast::{date, history, text};
 use super::print_json;
 use super::readers::Input;
@@ -25,6 +25,7 @@ use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::erlang::units::Goal;
 use tidegate_sim::forecast::holidays::Calendar;
 use tidegate_sim::forecast::long_range::LongRange;
+use tidegate_sim::internal::long_range_incidents;
 
 /// `tidegate capacity`.
 #[derive(Debug, Args)]
@@ -179,6 +180,8 @@ pub fn run(args: &Capacity, lang: Lang) -> Result<(), Failure> {
     let ahead = first..=DayNumber(first.0 + 7 * i64::from(args.weeks) - 1);
     let mut notes = add_holidays(args.holidays, &mut events, history.iter().map(|(series, _)| series), ahead, lang);
     notes.extend(irregular_days(history.iter_mut().map(|(series, _)| series), &events, first, true, lang));
+    notes
+        .extend(history.iter().filter_map(|(series, _)| incident_note(series, long_range_incidents(series, &events).iter(), lang)));
     if let Some((name, _)) = args.event_factor.iter().find(|(name, _)| !events.values().any(|event| event == name)) {
         let what = lang.say("is not an event in --events", "不是 --events 中的事件");
         return Err(Failure::Input(anyhow!("--event-factor: “{name}” {what}")));

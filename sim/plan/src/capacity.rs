@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::erlang::{Demand, ErlangError, Formula, Target, agents_for};
+use tidegate_sim::forecast::aht::AhtModel;
 use tidegate_sim::forecast::core::Events;
 use tidegate_sim::forecast::holidays::weekday_like;
 use tidegate_sim::forecast::long_range::LongRange;
@@ -32,13 +33,15 @@ pub struct Workload {
     pub interval_s: f64,
     /// Average handle time, including wrap-up.
     pub aht_s: f64,
+    /// It knows the AHT of events.
+    handle_times: Option<AhtModel>,
     formula: Formula,
     targets: Vec<Target>,
     open: Option<OpeningHours>,
     backlog: Option<Backlog>,
-    /// Agents by contacts in an interval, rounded to three digits, and by its length: a plan has thousands of intervals, but few
-    /// volumes.
-    agents: BTreeMap<(u64, u64), u32>,
+    /// Agents by contacts in an interval, rounded to three digits, by its length and by the AHT: a plan has thousands of intervals,
+    /// but few volumes.
+    agents: BTreeMap<[u64; 3], u32>,
 }
 
 /// Contacts that were waiting when the plan began.
@@ -125,7 +128,18 @@ impl Workload {
         formula: Formula,
         targets: Vec<Target>,
     ) -> Self {
-        Self { volume, shape, interval_s, aht_s, formula, targets, open: None, backlog: None, agents: BTreeMap::new() }
+        Self {
+            volume,
+            shape,
+            interval_s,
+            aht_s,
+            handle_times: None,
+            formula,
+            targets,
+            open: None,
+            backlog: None,
+            agents: BTreeMap::new(),
+        }
     }
 
     /// The contacts that are handled on a day, with those of the closed days before it and its share of the backlog.
@@ -146,16 +160,19 @@ impl Workload {
     fn agent_hours(&mut self, day: DayNumber, events: &Events) -> Result<f64, ErlangError> {
         let (total, mut agents) = (self.contacts(day, events), 0);
         let interval_s = self.open.as_ref().map_or(self.interval_s, |open| open.seconds(day.weekday()));
+        let event = self.handle_times.as_ref().filter(|_| events.contains_key(&day));
+        let aht_s = self.aht_s * event.map_or(1.0, |model| model.event_factor(day));
         // An interval that has a contact less than once in a hundred days is outside opening hours.
         for contacts in self.shape[weekday_like(day, events)].iter().map(|share| share * total).filter(|contacts| *contacts >= 0.01)
         {
             let unit = libm::pow(10.0, libm::floor(libm::log10(contacts)) - 2.0);
             let contacts = (contacts / unit).round() * unit;
-            agents += u64::from(match self.agents.get(&(contacts.to_bits(), interval_s.to_bits())) {
+            let key = [contacts, interval_s, aht_s].map(f64::to_bits);
+            agents += u64::from(match self.agents.get(&key) {
                 Some(known) => *known,
                 None => {
-                    let need = agents_for(self.formula, Demand::new(contacts / interval_s, self.aht_s)?, &self.targets)?;
-                    *self.agents.entry((contacts.to_bits(), interval_s.to_bits())).or_insert(need.agents)
+                    let need = agents_for(self.formula, Demand::new(contacts / interval_s, aht_s)?, &self.targets)?;
+                    *self.agents.entry(key).or_insert(need.agents)
                 }
             });
         }

@@ -11,7 +11,7 @@ use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::forecast::core::Events;
 use tidegate_sim::forecast::holidays::Calendar;
 use tidegate_sim::forecast::series::{MAX_DAYS, Series};
-use tidegate_sim::internal::{hours_changed, leave_out_empty_days, level_changes, lone_days};
+use tidegate_sim::internal::{hours_changed, leave_out_empty_days, level_changes, lone_days, long_range_incidents};
 
 /// What the caller says about a history.
 #[derive(Deserialize)]
@@ -83,15 +83,13 @@ pub(crate) fn irregular_days(
         // The long-range model does not follow new hours.
         let new_hours =
             |are_followed| hours.iter().filter(|of| (of.are_followed && !has_seasons) == are_followed).map(|of| of.first).collect();
+        let incidents = if has_seasons { long_range_incidents(series, events) } else { level_changes(series, events, first).0 };
         let found = [
             ("days without contacts on a weekday that is usually open are left out", empty),
             ("the forecast of a weekday rests on its only day with contacts", lone_days(series, events, first)),
             ("the forecast mixes old opening hours with those that began on", new_hours(false)),
             ("the forecast keeps to the opening hours that began on", new_hours(true)),
-            (
-                "incidents are left out",
-                if has_seasons { Vec::new() } else { level_changes(series, events, first).0.into_keys().collect() },
-            ),
+            ("incidents are left out", Vec::from_iter(incidents.into_keys())),
         ];
         for (what, days) in found.into_iter().filter(|(_, days)| !days.is_empty()) {
             let dates: Vec<String> = days.iter().map(|day| day.date()).collect();

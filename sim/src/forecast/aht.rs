@@ -113,10 +113,16 @@ impl AhtModel {
         }
         let is_outlier = |age: u64, [seconds, contacts]: [f64; 2]| {
             let near = days.range(age.saturating_sub(NEAR_DAYS as u64)..=age + NEAR_DAYS as u64);
-            let mut usual: Vec<f64> = near.filter(|(other, _)| *other % 7 == age % 7).map(|(_, sums)| sums[0] / sums[1]).collect();
+            let aht_s = |(_, sums): (&u64, &[f64; 2])| sums[0] / sums[1];
+            let mut usual: Vec<f64> = near.clone().filter(|(other, _)| *other % 7 == age % 7).map(aht_s).collect();
+            if usual.len() == 2 {
+                // The other weekdays decide between two that disagree.
+                let mut all: Vec<f64> = near.map(aht_s).collect();
+                all.sort_by(f64::total_cmp);
+                usual.push(quantile(&all, 0.5));
+            }
             usual.sort_by(f64::total_cmp);
-            let distance = libm::log(seconds / contacts / quantile(&usual, 0.5)).abs();
-            usual.len() >= 3 && distance > OUTLIER_MIN.max(OUTLIER_ERRORS / contacts.sqrt())
+            libm::log(seconds / contacts / quantile(&usual, 0.5)).abs() > OUTLIER_MIN.max(OUTLIER_ERRORS / contacts.sqrt())
         };
         days.iter().filter(|(age, sums)| is_outlier(**age, **sums)).map(|(age, _)| *age).collect()
     }
@@ -151,7 +157,12 @@ impl AhtModel {
     pub fn at(&self, day: DayNumber, after_s: u64) -> f64 {
         let interval = (after_s % 86_400) as usize * self.interval.len() / 86_400;
         let day = DayNumber(day.0 + (after_s / 86_400) as i64);
-        self.level_s * self.weekday[day.weekday()] * self.interval[interval] * self.event_days.get(&day).unwrap_or(&1.0)
+        self.level_s * self.weekday[day.weekday()] * self.interval[interval] * self.event_factor(day)
+    }
+
+    /// What a day's event makes of the AHT: 1 without an event that the history knows.
+    pub fn event_factor(&self, day: DayNumber) -> f64 {
+        self.event_days.get(&day).copied().unwrap_or(1.0)
     }
 
     /// Gives a demand this AHT, and returns its mean in seconds. `contacts` are those of consecutive intervals from `from_s` on.

@@ -49,6 +49,19 @@ pub fn level_changes(series: &Series, events: &Events, before: DayNumber) -> (BT
     (left_out, Trend::fit(&regular, events, before))
 }
 
+/// The pairs of days that are all that the forecast knows of their weekday, and are too far apart for both to be ordinary.
+pub fn disagreeing_days(series: &Series, events: &Events, before: DayNumber) -> Vec<[DayNumber; 2]> {
+    let series = regular(series, events, before);
+    let pair = |weekday: usize| {
+        let own = series.days.range(..before).filter(|(day, _)| day.weekday() == weekday && !events.contains_key(day));
+        let days: [DayNumber; 2] = own.map(|(day, _)| *day).collect::<Vec<_>>().try_into().ok()?;
+        let [one, other] = [series.total(days[0])?, series.total(days[1])?];
+        let high = one.max(other);
+        (high > (1.0 + DAY_EXCESS) * one.min(other) && (one - other).abs() > SURPRISE * high.sqrt()).then_some(days)
+    };
+    (0..7).filter_map(pair).collect()
+}
+
 /// The incidents before `before`, each with its usual contacts.
 fn incidents(series: &Series, events: &Events, before: DayNumber) -> BTreeMap<DayNumber, f64> {
     let ordinary = series.days.range(..before).filter(|(day, _)| !events.contains_key(day));
@@ -109,9 +122,11 @@ fn usual_if_incident(series: &Series, totals: &BTreeMap<DayNumber, f64>, day: Da
         let mut open: Vec<f64> = totals.values().copied().filter(|total| *total > 0.0).collect();
         open.sort_by(f64::total_cmp);
         let typical = quantile(&open, 0.5);
-        let is_far_above = |high: f64, low: f64| high > (1.0 + excess).max(1.0 / QUIET_SHARE) * low && !is_chance(high, low);
+        let is_far_above = |high: f64, low: f64| high > (1.0 + excess) * low && !is_chance(high, low);
         let is_typical = (typical / (1.0 + DAY_EXCESS)..=typical * (1.0 + DAY_EXCESS)).contains(&usual);
-        return (is_far_above(total, usual.max(typical)) || is_typical && is_far_above(usual, total)).then_some(usual);
+        return (is_far_above(total, usual.max(typical))
+            || is_typical && total < QUIET_SHARE * usual && is_far_above(usual, total))
+        .then_some(usual);
     }
     if total > (1.0 + excess) * usual && !is_chance(total, usual) {
         return Some(usual);

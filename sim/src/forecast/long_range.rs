@@ -6,6 +6,7 @@
 use super::core::Events;
 use super::factors::CLOSED_AFTER;
 use super::holidays::{weekday_like, without_factor};
+use super::incidents::level_changes;
 use super::one_off::in_usual_hours;
 use super::series::Series;
 use crate::calibrate::DayNumber;
@@ -44,6 +45,7 @@ impl LongRange {
     pub fn fit(series: &Series, events: &Events) -> Option<Self> {
         let series = in_usual_hours(series, events, DayNumber(i64::MAX));
         let mut days: BTreeMap<DayNumber, f64> = series.days.keys().filter_map(|day| Some((*day, series.total(*day)?))).collect();
+        days.extend(incidents(&series, events));
         keep_current_weekdays(&mut days, events);
         let ordinary: BTreeMap<DayNumber, f64> = days.clone().into_iter().filter(|(day, _)| !events.contains_key(day)).collect();
         let (first, last) = (*days.keys().next()?, *days.keys().next_back()?);
@@ -125,6 +127,14 @@ impl LongRange {
             if expected > 0.0 { observed / expected } else { 0.0 }
         };
         (0..365).map(around).collect()
+    }
+}
+
+/// The days that count with their usual contacts instead of their own. In a year or more, an unusual day may be part of a season.
+pub(crate) fn incidents(series: &Series, events: &Events) -> BTreeMap<DayNumber, f64> {
+    match series.days.keys().next().zip(series.days.keys().next_back()) {
+        Some((first, last)) if last.0 - first.0 + 1 < YEAR_IN_WEEKS => level_changes(series, events, DayNumber(last.0 + 1)).0,
+        _ => BTreeMap::new(),
     }
 }
 

@@ -220,7 +220,14 @@ impl Need {
         (agents as i32).max(self.least[interval])
     }
 
-    /// The same throughout an interval.
+    /// Agents who must be there in an interval, given those on the roster. The search lowers its margins without limit where shifts are
+    /// to spare, but the simulation vouches for no fewer than it had.
+    pub(super) fn required(&self, interval: usize, needs: &Needs, rostered: f64) -> f64 {
+        (f64::from(self.rostered(interval, needs)) * self.presence)
+            .max(self.formula[interval].round().min(rostered * self.presence))
+    }
+
+    /// The fewest of [`Self::in_slot`] in an interval.
     pub(super) fn rostered(&self, interval: usize, needs: &Needs) -> i32 {
         let slots = interval * needs.of_interval..needs.slots.min((interval + 1) * needs.of_interval);
         slots.map(|slot| self.in_slot(slot, needs.of_interval)).min().unwrap_or(0)

@@ -1,7 +1,7 @@
 //! A roster by agent as a [`Solution`]: its shifts, the requirement that they cover, the gaps, and each person's share.
 
 use super::model::Model;
-use super::need::Needs;
+use super::need::{Need, Needs};
 use super::period::Period;
 use super::problem::{Job, Member};
 use super::terms::{Assignment, OffQueue, roster_of};
@@ -23,6 +23,8 @@ pub struct Rostered {
     pub shifts: Vec<Assignment>,
     /// Agents needed on the queues by interval, all groups together, absence not added.
     pub required: Vec<f64>,
+    /// The same for each set of groups that shares no work with the others.
+    pub pools: Vec<(Vec<usize>, Vec<f64>)>,
     /// What the search covered.
     pub requirements: Vec<Requirement>,
     /// Shifts that meet all their person's preferences, and the shifts of those who have any.
@@ -129,7 +131,13 @@ impl Outcome {
             digest: String::new(),
         };
         let intervals = 0..needs.slots.div_ceil(needs.of_interval);
-        let required = intervals.clone().map(|at| need.iter().map(|agents| agents[at]).sum()).collect();
+        let pool = |row: &Need| {
+            let in_slot = |slot: usize| row.groups.iter().filter_map(|g| on_queue[*g].get(slot)).sum::<i32>();
+            let fewest = |at: usize| (at * needs.of_interval..(at + 1) * needs.of_interval).map(in_slot).min().unwrap_or(0);
+            (row.groups.clone(), intervals.clone().map(|at| row.required(at, needs, fewest(at).into())).collect::<Vec<_>>())
+        };
+        let pools: Vec<_> = needs.rows.iter().filter(|row| row.is_whole).map(pool).collect();
+        let required = intervals.clone().map(|at| pools.iter().map(|(_, agents)| agents[at]).sum()).collect();
         let requirements = needs.rows.iter().map(|row| Requirement {
             groups: row.groups.iter().map(|g| scenario.group[*g].name.clone()).collect(),
             agents: intervals.clone().map(|at| row.rostered(at, needs)).collect(),
@@ -140,7 +148,7 @@ impl Outcome {
         solution.breaches = broken.iter().map(|violation| violation.sentence(scenario)).collect();
         let wishes;
         (solution.people, wishes) = shares(period, &shifts);
-        Rostered { solution, shifts, required, requirements: requirements.collect(), wishes }
+        Rostered { solution, shifts, required, pools, requirements: requirements.collect(), wishes }
     }
 }
 

@@ -95,7 +95,8 @@ impl Workload {
             (86_400, None) => return Err(FitError::NoOpeningHours),
             (step_s, None) => (Model::fit(&series, events, first).ok_or(FitError::TooShort)?.shape, f64::from(step_s)),
         };
-        let aht_s = given.aht_s.or_else(|| AhtModel::fit_with_events(handled, &series, events, first).map(|model| model.level_s));
+        let handle_times = AhtModel::fit_with_events(handled, &series, events, first).filter(|_| given.aht_s.is_none());
+        let aht_s = given.aht_s.or(handle_times.as_ref().map(|model| model.level_s));
         let formula = Formula::Queue(given.patience_s.map_or(Patience::Endless, |mean| Patience::Exponential { mean }));
         let level = |(share, within)| Target::ServiceLevel { kind: ServiceLevelKind::ServedWithinOfOffered, share, within };
         let targets = [
@@ -106,7 +107,7 @@ impl Workload {
         ];
         let targets = targets.into_iter().flatten().collect();
         let workload = Self::new(volume, shape, interval_s, aht_s.ok_or(FitError::NoHandleTime)?, formula, targets);
-        Ok(Self { open: given.open.clone(), ..workload })
+        Ok(Self { open: given.open.clone(), handle_times, ..workload })
     }
 }
 

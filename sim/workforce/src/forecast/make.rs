@@ -89,11 +89,12 @@ fn create(cx: &Context, _: &Request, wanted: Wanted) -> Result<Job> {
         check_name("/name", name, versions::NAME_CHARS_MAX)?;
     }
     cx.spawn("forecast", move |cx: &Context, progress: &Progress| {
-        let base =
+        let mut base =
             if wanted.is_own { own::take(cx, progress, &data)? } else { make(cx, progress, &data, &wanted.queues, first, days)? };
         progress.check()?;
         let name = wanted.name.unwrap_or_else(|| format!("{} – {}", base.first, base.first.plus(i32::from(base.days) - 1)));
-        Ok(Made { id: versions::add(cx, name, &base)? })
+        let overrides = versions::inherited(cx, &mut base)?;
+        Ok(Made { id: versions::add(cx, name, &base, overrides)? })
     })
 }
 

@@ -47,7 +47,7 @@ fn store(cx: &Context, zone: &str, first: Day, days: u16, queues: &[(&str, f64)]
             .map(|(_, contacts)| Spread { low: even(*contacts), high: even(*contacts), backtest: None })
             .collect(),
     };
-    load(cx, &versions::add(cx, "Sample".to_owned(), &base).unwrap()).unwrap()
+    load(cx, &versions::add(cx, "Sample".to_owned(), &base, Vec::new()).unwrap()).unwrap()
 }
 
 fn day(text: &str) -> Day {
@@ -194,6 +194,20 @@ fn events_repeat_their_effect_and_a_young_queue_is_left_out() {
     assert!(load(&cx, "1").unwrap().demand(day("2026-03-02"), 7).unwrap_err().text.en.contains("no handle time"));
     revise(&cx, "1", json!([{ "first": "2026-03-02", "last": "2026-03-08", "aht_s": 240 }])).unwrap();
     assert_eq!(load(&cx, "2").unwrap().demand(day("2026-03-02"), 7).unwrap().queues[0].aht_s, [240.0; 168]);
+}
+
+#[test]
+fn a_new_forecast_keeps_the_overrides_that_still_apply() {
+    let cx = context();
+    let data = upload(&cx, &steady(28, 10))["summary"]["id"].take();
+    let make = |first: &str| made(&cx, "POST", "forecasts", json!({ "data": data, "first": first, "days": 7 })).unwrap();
+    let old = make("2026-03-02")["summary"]["id"].take();
+    let campaign = json!({ "first": "2026-03-06", "last": "2026-03-06", "percent": 80 });
+    let half_over = json!({ "first": "2026-03-03", "last": "2026-03-04", "contacts": 500 });
+    revise(&cx, old.as_str().unwrap(), json!([campaign, half_over])).unwrap();
+    let new = make("2026-03-04");
+    assert_eq!(new["total"]["offered"], 7.0 * 20.0 + 16.0);
+    assert!(new["notes"].to_string().contains("left out: 2026-03-03 – 2026-03-04"), "{}", new["notes"]);
 }
 
 #[test]

@@ -207,11 +207,48 @@ fn summary(cx: &Context, name: String, base: &Base, overrides: &[Override], pare
     })
 }
 
+/// The overrides of the newest version that shares a day and a queue with a new base. Notes say which of them are carried over.
+pub(super) fn inherited(cx: &Context, base: &mut Base) -> Result<Vec<Override>> {
+    let last = base.first.plus(i32::from(base.days) - 1);
+    let is_shared = |Summary { first, days, queues, .. }: &Summary| {
+        *first <= last && base.first < first.plus((*days).into()) && base.volumes.iter().any(|queue| queues.contains(&queue.name))
+    };
+    let Some(earlier) = newest_first::<Version>(cx)?.into_iter().map(|version| version.value).find(|one| is_shared(&one.summary))
+    else {
+        return Ok(Vec::new());
+    };
+    let mut kept = Vec::new();
+    let mut lost = Vec::new();
+    for one in earlier.overrides.into_iter().filter(|one| one.first <= last && base.first <= one.last) {
+        // A number of contacts is that of all its days together.
+        let is_whole = one.contacts.is_none() || base.first <= one.first && one.last <= last;
+        kept.push(one);
+        if !is_whole || applied(&base.volumes, base.first, &kept).is_err() {
+            lost.extend(kept.pop().map(|one| format!("{} – {}", one.first, one.last)));
+        }
+    }
+    let name = earlier.summary.name;
+    if !kept.is_empty() {
+        base.notes.push(text!(
+            "This forecast began with the overrides of “{name}”. Remove any that the history or an event now covers.",
+            "本预测沿用了“{name}”的人工调整。若历史数据或事件已涵盖其影响，请将其删除。"
+        ));
+    }
+    if !lost.is_empty() {
+        let lost = lost.join(", ");
+        base.notes.push(text!(
+            "These overrides of “{name}” do not fit this forecast, and were left out: {lost}.",
+            "“{name}”的以下人工调整不适用于本预测，未予沿用：{lost}。"
+        ));
+    }
+    Ok(kept)
+}
+
 /// Stores the first version of a base, and returns its id.
-pub(super) fn add(cx: &Context, name: String, base: &Base) -> Result<String> {
-    let summary = summary(cx, name, base, &[], None)?;
+pub(super) fn add(cx: &Context, name: String, base: &Base, overrides: Vec<Override>) -> Result<String> {
+    let summary = summary(cx, name, base, &overrides, None)?;
     let id = summary.id.clone();
-    let version = Version { summary, base: id.clone(), overrides: Vec::new() };
+    let version = Version { summary, base: id.clone(), overrides };
     cx.store.commit(vec![Change::put(&id, 0, base)?, Change::put(&id, 0, &version)?])?;
     Ok(id)
 }

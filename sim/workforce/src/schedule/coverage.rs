@@ -1,6 +1,6 @@
 //! Agents required and scheduled, by interval.
 
-use super::types::{Schedule, Shift};
+use super::types::{Member, Schedule, Shift};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -26,6 +26,28 @@ pub(crate) fn coverage(schedule: &Schedule) -> Vec<Coverage> {
         expected: scheduled * presence,
     };
     on_queues(&schedule.worked(), origin_ms, step_ms, schedule.intervals()).into_iter().enumerate().map(interval).collect()
+}
+
+/// The agents that each interval lacks. Those to spare in one pool make up for none in another.
+pub(super) fn shortage(schedule: &Schedule, coverage: &[Coverage]) -> Vec<f64> {
+    let mut short = vec![0.0; coverage.len()];
+    for pool in &schedule.pools {
+        let mut shifts = schedule.worked();
+        shifts.retain(|shift| schedule.member(&shift.person).is_some_and(|member| pool.skills.contains(&member.skills)));
+        let there = on_queues(&shifts, schedule.start_ms(), schedule.interval_ms(), coverage.len());
+        for ((short, required), there) in short.iter_mut().zip(&pool.required).zip(there) {
+            *short += (required - there * schedule.losses.presence()).max(0.0);
+        }
+    }
+    let is_pooled = |member: &Member| schedule.pools.iter().any(|pool| pool.skills.contains(&member.skills));
+    // Somebody with new skills may serve any pool.
+    let are_known = schedule.shifts.iter().filter_map(|shift| schedule.member(&shift.person)).all(is_pooled);
+    let total = |interval: &Coverage| (interval.required - interval.expected).max(0.0);
+    coverage
+        .iter()
+        .zip(short)
+        .map(|(interval, short)| if are_known { total(interval).max(short) } else { total(interval) })
+        .collect()
 }
 
 /// The mean number of agents on the queues in each of `count` steps.

@@ -121,6 +121,13 @@ impl<'a> Model<'a> {
         Ok(policy)
     }
 
+    /// The skills of the people in these groups, as the schedule has them.
+    pub(super) fn skills_in(&self, groups: &[usize]) -> BTreeSet<BTreeMap<String, u8>> {
+        let theirs = self.schedule.people.iter().filter(|member| groups.contains(&self.people[&member.id].1));
+        let unnamed = groups.iter().filter_map(|group| self.scenario.base().group.get(*group)).map(|group| &group.skills);
+        theirs.map(|member| &member.skills).chain(unnamed).cloned().collect()
+    }
+
     /// For each queue, whether anybody can serve it.
     pub(super) fn served(&self, policy: &WholePolicy) -> Vec<bool> {
         let Scenario { demand, group, .. } = self.scenario.base();

@@ -4,7 +4,7 @@ use super::clock::{DAY_MIN, TimeOfDay};
 use super::records::{self, Draft, Published};
 use super::scenario::{Model, number};
 use super::settings::Settings;
-use super::types::{Activity, ActivityKind, Losses, Member, Schedule, Shift, WEEK_DAYS};
+use super::types::{Activity, ActivityKind, Losses, Member, Pool, Schedule, Shift, WEEK_DAYS};
 use super::{files, people};
 use crate::centre::PersonId;
 use crate::context::Context;
@@ -48,6 +48,7 @@ pub(super) fn blank(cx: &Context, forecast: &Forecast, week: Day) -> Result<Sche
         losses: losses(cx, &settings, &targets, forecast.paused_share(None))?,
         targets,
         required: Vec::new(),
+        pools: Vec::new(),
         policy: String::new(),
         numbered: Vec::new(),
         solved_with: Vec::new(),
@@ -192,7 +193,9 @@ impl Task {
         let solved =
             solved.map_err(|error| Error::refused(text!("No schedule could be made: {error}", "无法生成班表：{error}")))?;
 
-        let mut draft = Schedule { required: solved.required, ..schedule.clone() };
+        let pool = |(groups, required): (Vec<usize>, _)| Pool { skills: model.skills_in(&groups), required };
+        let pools = if solved.pools.len() > 1 { solved.pools.into_iter().map(pool).collect() } else { Vec::new() };
+        let mut draft = Schedule { required: solved.required, pools, ..schedule.clone() };
         let mut changes = files::keep_inputs(cx, &model, (&options, &rostering), &mut draft)?;
         self.take(&model, &solved.shifts, &mut draft);
         changes.extend(records::save_draft(&draft)?);

@@ -137,6 +137,24 @@ fn a_week_says_when_its_forecast_is_outdated_and_takes_the_new_one_with_its_shif
 }
 
 #[test]
+fn spare_shifts_lower_no_requirement_and_hide_no_other_queues_shortage() {
+    let (cx, centre) = node(16);
+    for (place, person) in centre.lock().people.iter_mut().enumerate() {
+        person.skills = [(if place < 12 { "sales" } else { "support" }.to_owned(), 5)].into();
+    }
+    let build = |sales: f64, support: f64, revision: Value| {
+        let forecast = forecast::sample(&cx, "UTC", day(WEEK), 7, &[("sales", sales), ("support", support)]);
+        solve(&cx, json!({ "forecast": forecast.id, "revision": revision, "keep_shifts": true })).unwrap();
+        read(&cx, WEEK)
+    };
+    let week = build(10.0, 40.0, build(35.0, 2.0, Value::Null)["revision"].take());
+    let sum = |key: &str, of: &str| week[of].as_array().unwrap().iter().map(|one| one[key].as_f64().unwrap()).sum::<f64>();
+    // The work alone is 70 hours of sales and 280 of support, for which four people have at most 160.
+    assert!(sum("required", "coverage") / 2.0 > 1.3 * 350.0, "{}", sum("required", "coverage"));
+    assert!(sum("short_hours", "days") > 200.0, "{}", sum("short_hours", "days"));
+}
+
+#[test]
 fn edits_follow_the_wall_clock_and_can_be_undone() {
     let ((cx, _), week) = (node(2), "2026-10-19");
     let old = sample(&cx, "Europe/Berlin", week, &[("p1", 0, "09:00", 8)]);

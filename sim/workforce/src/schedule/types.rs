@@ -85,6 +85,15 @@ pub(crate) struct Route {
     pub can_wait: bool,
 }
 
+/// People who share no work with the others.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Pool {
+    /// Each set of skills that they have.
+    pub skills: BTreeSet<BTreeMap<String, u8>>,
+    /// By interval.
+    pub required: Vec<f64>,
+}
+
 /// Scheduled queue time that is lost without being planned.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Losses {
@@ -125,6 +134,9 @@ pub(crate) struct Schedule {
     pub losses: Losses,
     /// Agents needed on the queues, by interval of `demand`.
     pub required: Vec<f64>,
+    /// The parts of `required`, if there are people who cannot help each other.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub pools: Vec<Pool>,
     /// The routing policy's text.
     pub policy: String,
     /// Without named people: the kinds of agent of which the solver makes as many as it needs.

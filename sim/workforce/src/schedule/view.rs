@@ -1,7 +1,7 @@
 //! A week as the grid shows it, with every sum and wall-clock time worked out.
 
 use super::clock::TimeOfDay;
-use super::coverage::{Coverage, coverage};
+use super::coverage::{Coverage, coverage, shortage};
 use super::publish::changed_days;
 use super::rules::{BreachView, breaches};
 use super::types::{ActivityKind, Member, Schedule, Shift, WEEK_DAYS, hours};
@@ -142,6 +142,7 @@ pub(super) fn view(cx: &Context, schedule: &Schedule) -> Result<ScheduleView> {
     let changed = published.map(|published| changed_days(schedule, &published.shifts)).unwrap_or_default();
     let worked = schedule.shifts.iter().filter_map(|shift| schedule.as_worked(shift)).collect();
     let (viewer, coverage) = (Viewer { schedule, zone: schedule.time_zone(), worked, changed }, coverage(schedule));
+    let shortage = shortage(schedule, &coverage);
     let outdated = super::outdated(cx, schedule, schedule.week..schedule.week.plus(WEEK_DAYS))?;
     Ok(ScheduleView {
         week: schedule.week,
@@ -160,7 +161,7 @@ pub(super) fn view(cx: &Context, schedule: &Schedule) -> Result<ScheduleView> {
         absence: 1.0 - schedule.losses.presence(),
         paid_hours: paid_hours(viewer.worked.iter()),
         shift_types: schedule.settings.shift_types.iter().map(|kind| kind.name.clone()).collect(),
-        days: schedule.days().map(|day| viewer.day(day, &coverage)).collect(),
+        days: schedule.days().map(|day| viewer.day(day, &coverage, &shortage)).collect(),
         people: schedule.people.iter().map(|member| viewer.person(member, cx.centre.is_some())).collect(),
         coverage,
         breaches: breaches(schedule)?.iter().map(|breach| breach.view(cx)).collect(),
@@ -170,11 +171,11 @@ pub(super) fn view(cx: &Context, schedule: &Schedule) -> Result<ScheduleView> {
 }
 
 impl Viewer<'_> {
-    fn day(&self, day: Day, coverage: &[Coverage]) -> DayView {
+    fn day(&self, day: Day, coverage: &[Coverage], shortage: &[f64]) -> DayView {
         let (start_ms, end_ms) = (day.start_ms(&self.zone), day.plus(1).start_ms(&self.zone));
         let shifts = || self.worked.iter().filter(|shift| (start_ms..end_ms).contains(&shift.start_ms));
-        let intervals = coverage.iter().filter(|interval| (start_ms..end_ms).contains(&interval.start_ms));
-        let short = intervals.fold(0.0, |all, interval| all + (interval.required - interval.expected).max(0.0));
+        let intervals = coverage.iter().zip(shortage).filter(|(interval, _)| (start_ms..end_ms).contains(&interval.start_ms));
+        let short = intervals.fold(0.0, |all, (_, short)| all + short);
         DayView {
             day,
             start_ms,

@@ -16,7 +16,7 @@ pub use book::xlsx;
 pub use history::{Counts, INVALID_SHARE_MAX, Queues, contact_series, interval_file, interval_series, keep_live, kind_of};
 pub use input::Input;
 pub use queue::{Forecasted, Judged, judged};
-pub use special_days::{EVENT_COLUMNS, add_holidays, events_of, irregular_days, level_notes};
+pub use special_days::{EVENT_COLUMNS, add_holidays, events_of, incident_note, irregular_days, level_notes};
 pub use staffing::{calls_cannot_wait, channel_of, staff_intervals, staff_refusal};
 pub use tidegate_plan::internal::KEPT_DAYS;
 pub use view::{Cell, Column, View};

@@ -9,7 +9,7 @@ use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::forecast::core::Events;
 use tidegate_sim::forecast::holidays::Calendar;
 use tidegate_sim::forecast::series::Series;
-use tidegate_sim::internal::{hours_changed, leave_out_empty_days, level_changes, lone_days, one_off_openings};
+use tidegate_sim::internal::{disagreeing_days, hours_changed, leave_out_empty_days, level_changes, lone_days, one_off_openings};
 
 /// Earlier incidents hardly bear on a forecast, so they are not named.
 const INCIDENT_DAYS: i64 = 70;
@@ -109,16 +109,13 @@ pub fn level_notes(series: &Series, events: &Events, first: DayNumber, lang: imp
     let lang = lang.into();
     let (incidents, trend) = level_changes(series, events, first);
     let queue = &series.id;
-    let latest = incidents.range(DayNumber(first.0 - INCIDENT_DAYS)..).map(|(day, usual)| {
-        let came = series.total(*day).unwrap_or(0.0);
-        format!("{} ({came:.0} / {usual:.0})", day.date())
-    });
-    let days = latest.collect::<Vec<_>>().join(", ");
-    let incidents = (!days.is_empty()).then(|| match lang {
+    let incidents = incident_note(series, incidents.range(DayNumber(first.0 - INCIDENT_DAYS)..), lang);
+    let pairs = disagreeing_days(series, events, first).into_iter().map(|days| days.map(DayNumber::date).join(" / "));
+    let pairs = Some(pairs.collect::<Vec<_>>().join(", ")).filter(|pairs| !pairs.is_empty()).map(|pairs| match lang {
         Language::English => format!(
-            "{queue}: these days are taken as incidents, and left out (contacts / usual): {days}. List those that will recur in --events."
+            "{queue}: these days are far apart, and their weekday is forecast between them: {pairs}. List an unusual one in --events."
         ),
-        Language::Chinese => format!("{queue}：以下日期视为突发事件，不予计入（实际 / 通常来量）：{days}。会再次出现的日期请列入 --events。"),
+        Language::Chinese => format!("{queue}：以下日期的来量相差很大，该星期的预测介于两者之间：{pairs}。反常的日期请列入 --events。"),
     });
     let growth = Some(100.0 * libm::expm1(trend.weekly)).filter(|percent| percent.abs() >= 0.05).map(|percent| match lang {
         Language::English => {
@@ -141,7 +138,28 @@ pub fn level_notes(series: &Series, events: &Events, first: DayNumber, lang: imp
             "{queue}：最近一两周的来量与此前相差 {percent:+.0} %。预测可能介于两者之间，区间随之变宽。若属假期或促销，请将这些日期列入 --events。"
         ),
     });
-    [incidents, growth, step, unsettled].into_iter().flatten().collect()
+    [incidents, pairs, growth, step, unsettled].into_iter().flatten().collect()
+}
+
+/// Names incidents, each with its usual contacts.
+pub fn incident_note<'a>(
+    series: &Series,
+    incidents: impl Iterator<Item = (&'a DayNumber, &'a f64)>,
+    lang: impl Into<Language>,
+) -> Option<String> {
+    let lang = lang.into();
+    let queue = &series.id;
+    let latest = incidents.map(|(day, usual)| {
+        let came = series.total(*day).unwrap_or(0.0);
+        format!("{} ({came:.0} / {usual:.0})", day.date())
+    });
+    let days = latest.collect::<Vec<_>>().join(", ");
+    (!days.is_empty()).then(|| match lang {
+        Language::English => format!(
+            "{queue}: these days are taken as incidents, and left out (contacts / usual): {days}. List those that will recur in --events."
+        ),
+        Language::Chinese => format!("{queue}：以下日期视为突发事件，不予计入（实际 / 通常来量）：{days}。会再次出现的日期请列入 --events。"),
+    })
 }
 
 fn latest_dates(days: &BTreeSet<DayNumber>) -> String {
