@@ -78,17 +78,43 @@ fn a_carriers_failures_cost_a_callback_no_attempt() {
     let report = || centre.get(&format!("/v1/tenants/1/reports/responses?{ALWAYS}"))["total"].take();
     let total = until("the history", || Some(report()).filter(|total| total["unanswered"] == 1));
     assert_eq!(total["first_response_count"], 0);
+    let stays = centre.get(&format!("/v1/tenants/1/reports/stays?{ALWAYS}"))["total"].take();
+    assert_eq!([&stays["offered"], &stays["answered"]], [1, 0]);
+}
+
+#[test]
+fn a_callback_is_tried_again_if_its_customer_hangs_up_during_the_announcement() {
+    let [mut customer, mut agent] = [CALLER, AGENT].map(Phone::new);
+    let site = site("record = true\ncallback_key = '1'\ndial = ['+1555*']", &(carrier(&customer) + &phones(&[agent.uri()])));
+    for name in ["callback-done", "goodbye", "consent"] {
+        prompt(&site, &format!("prompts/en/{name}"), 0.0, 20);
+    }
+    let centre = Centre::of(site);
+    let mut caller = centre.call();
+    centre.told("queued");
+    caller.presses("1");
+    caller.is_hung_up_on();
+    let Centre { node, site } = centre;
+    assert!(node.terminate().0.success());
+    prompt(&site, "prompts/en/consent", NOTICE, 30_000);
+    let centre = Centre::of(site);
+    centre.ready(1);
+    agent.answers();
+    customer.answers();
+    customer.hears(&[NOTICE]);
+    customer.hangs_up();
+    centre.told("callback_missed");
 }
 
 #[test]
 fn a_callback_waits_for_the_morning_at_its_number() {
     let [customer, agent] = [CALLER, AGENT].map(Phone::new);
-    let site = site("callback_key = '1'\ndial = ['+1*']", &(carrier(&customer) + &phones(&[agent.uri()])));
+    let site = site("callback_key = '1'\ncountry = 'US'\ndial = ['+1*']", &(carrier(&customer) + &phones(&[agent.uri()])));
     for name in ["callback-done", "goodbye"] {
         prompt(&site, &format!("prompts/en/{name}"), 0.0, 20);
     }
     let mut caller = Phone::new(CALLER);
-    caller.local = "<sip:+18085550142@127.0.0.1>;tag=caller".to_owned();
+    caller.local = "<sip:8085550142@127.0.0.1>;tag=caller".to_owned();
     let centre = Centre::of(site);
     let mut caller = centre.call_from(caller);
     centre.told("queued");

@@ -1,6 +1,7 @@
 //! Puts off a waiting callback while it is night at its number.
 
 use crate::exchange::{Exchange, Key};
+use crate::line::Line;
 use crate::log::Log;
 use crate::sweep::last_call;
 use std::collections::BTreeMap;
@@ -35,8 +36,10 @@ impl QuietHours {
         self.resting.retain(|_, until| *until > now);
         for view in exchange.node.waiting_callbacks(tenant).await? {
             let key = (tenant, view.conversation);
-            if view.node.is_none() && exchange.line(tenant, view.account).is_some() && !self.resting.contains_key(&key) {
-                let left = put_off(&Log::new(exchange, tenant, view.account, view.conversation), now).await?;
+            if let Some(line) =
+                exchange.line(tenant, view.account).filter(|_| view.node.is_none() && !self.resting.contains_key(&key))
+            {
+                let left = put_off(&Log::new(exchange, tenant, view.account, view.conversation), &line, now).await?;
                 self.resting.extend(left.map(|left| (key, now + left)));
             }
         }
@@ -45,9 +48,10 @@ impl QuietHours {
     }
 }
 
-async fn put_off(log: &Log, now: SystemTime) -> Result<Option<Duration>, PortError> {
+async fn put_off(log: &Log, line: &Line, now: SystemTime) -> Result<Option<Duration>, PortError> {
     let time = |at: Timestamp| UNIX_EPOCH + Duration::from_millis(at.0);
     let (number, _) = last_call(log).await?;
+    let number = line.config.settings.standard_forms(&number).map_or(number, |[international, _]| international);
     let Some(left) = night_left(&number, now) else { return Ok(None) };
     let items = log.host.transcript(log.tenant, log.conversation, 0).await?;
     let began = items.iter().rfind(|item| matches!(item.item, Item::Began { .. }));

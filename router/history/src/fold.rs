@@ -9,7 +9,7 @@ use crate::rows::{Cause, Contact, HOUR_MS, Segment, Stay, reason_of};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use tidegate_model::name::symbol;
 use tidegate_model::output::{Item, Presence, Rescind, SeatNotice};
-use tidegate_model::record::Direction;
+use tidegate_model::record::{Direction, Exit};
 use tidegate_model::{ContactId, ConversationId, QueueName, ReasonName, SeatId, Timestamp};
 
 /// The states in which a signed-in agent's time is counted. Handling goes before wrap-up, and both before the presence.
@@ -310,7 +310,14 @@ impl Open {
 
     /// Begins, changes or ends a contact's stay. Call it before the item changes the contact.
     fn stay(&mut self, id: ContactId, (n, item): (u32, Item), at: Timestamp, changed: &mut Changed<'_>) {
-        let Some((contact, _)) = self.contacts.get(&id).filter(|(contact, _)| contact.ticket.is_none()) else { return };
+        let Some((contact, _)) = self.contacts.get_mut(&id).filter(|(contact, _)| contact.ticket.is_none()) else { return };
+        // An agent who has not reached the customer has not ended their wait.
+        if let (Item::CallbackMissed { .. } | Item::Ended { exit: Exit::CallbackNotReached }, Some(stay)) =
+            (item, self.stays.get_mut(&id))
+        {
+            contact.assigned_at.take_if(|at| Some(*at) == stay.accepted_at);
+            (stay.accepted_at, stay.agent, stay.is_ai, stay.segment) = (None, SeatId::NONE, false, 0);
+        }
         let first_cause = match contact.direction {
             _ if contact.assigned_at.is_some() => Cause::Requeue,
             Direction::Inbound => Cause::New,
@@ -340,7 +347,6 @@ impl Open {
                 self.transferred = Some(id);
                 (Stay::TRANSFERRED, None)
             }
-            (Item::CallbackMissed { .. }, _) => (Stay::REQUEUED, None),
             (Item::Pending { .. }, _) => (Stay::PENDING, None),
             (Item::Ended { exit }, _) => (exit.slug(), None),
             _ => return,

@@ -218,7 +218,9 @@ impl Contact {
             self.agent = record.seat;
         }
         (self.began_at, self.requested_at, self.offered_at) = (record.began_at, record.requested_at, record.offered_at);
-        (self.assigned_at, self.ended_at, self.exit) = (record.assigned_at, Some(record.ended_at), Some(record.exit));
+        // The record has a callback's first attempt, even if that reached nobody.
+        (self.assigned_at, self.ended_at, self.exit) =
+            (record.assigned_at.max(self.assigned_at), Some(record.ended_at), Some(record.exit));
         (self.offers, self.segments) = (record.offers, record.segments);
     }
 
@@ -388,7 +390,7 @@ pub(crate) enum Cause {
     #[default]
     New,
     Transfer,
-    /// Its agent signed out or had no room, or a callback is tried again.
+    /// Its agent signed out or had no room.
     Requeue,
     Reply,
     Snooze,

@@ -118,6 +118,7 @@ impl Call {
                 customer.direction == CallDirection::Outbound
                     && (self.line.rings_nobody(customer.is_unrung()) || customer.was_not_placed(cause))
             });
+        let is_dialled = self.customer.as_ref().is_some_and(|customer| customer.direction == CallDirection::Outbound);
         let mut records = self.hang_up_all(said, unconnected).await;
         // Hanging up is the usual way to end a message.
         if self.finish_recording().await? == super::voicemail::DELIVERED && cause == Cause::Customer {
@@ -137,7 +138,7 @@ impl Call {
             (_, Some(agent)) if was_ringing && is_carriers_fault && self.log.takes(CallEvent::NotPlaced.since()).await? => {
                 self.log.event(CallEvent::NotPlaced, agent.seat, "").await?;
             }
-            (_, Some(agent)) if was_ringing && self.view.is_callback => {
+            (_, Some(agent)) if (was_ringing || is_dialled && cause == Cause::Customer && !was_live) && self.view.is_callback => {
                 self.log.command(agent.seat, SeatAct::CallbackMissed { claim: agent.offer.claim() }).await?;
             }
             (_, Some(agent)) if is_unheard && self.is_outbound_contact().await => {
