@@ -9,7 +9,9 @@ use tidegate_answers::text::{is_han, plain};
 /// A longer message says more than yes or no.
 const CHARS_MAX: usize = 100;
 /// Fewer words, such as "wait" or "等一下", only hesitate.
-const MATTER_BYTES_MIN: usize = 15;
+const MATTER_BYTES_MIN: usize = 10;
+/// So do these.
+const HESITATIONS: [&str; 7] = ["let me think", "let me check", "one moment", "just a moment", "稍等一下", "我想一下", "让我想想"];
 const SEPARATORS: [char; 5] = [' ', ',', '.', '!', '~'];
 const CONFIRM: &str = "confirm|确认";
 /// In a tool's title, these do not say what it does.
@@ -97,7 +99,9 @@ pub(super) fn read(message: &str, names: &[String]) -> Reading {
     }
     let signals = Signals::of(message);
     // A correction or a condition must close the question, or the next "yes" would confirm what the customer no longer wants.
-    let says_more = text.len() >= MATTER_BYTES_MIN || text.contains(|sign: char| sign.is_ascii_digit());
+    let is_hesitation = HESITATIONS.contains(&text.as_str());
+    let letters: usize = text.chars().filter(|sign| sign.is_alphanumeric()).map(char::len_utf8).sum();
+    let says_more = letters >= MATTER_BYTES_MIN && !is_hesitation || text.contains(|sign: char| sign.is_ascii_digit());
     let needs_person = signals.wants_person || signals.mood == Mood::Angry || signals.topics.iter().next().is_some();
     // "Confirm?" asks nothing that could be looked up.
     let is_echo = words(text.trim_end_matches(['?', '吗', ' ']), names).is_some();
@@ -217,7 +221,7 @@ mod tests {
         assert_read(REFUND, "2|No, thanks|不用了|算了|取消|不退款|不确认|don't confirm|no refund", &[Reading::No]);
         let unclear = "好的|OK|嗯嗯|👍|稍等|等一下|hmm|wait|let me think|?|确认？";
         assert_read(REFUND, unclear, &[Reading::Unclear]);
-        let matters = "Where is my order?|多久到账|运费退吗|yes, but what about the postage|can I get a voucher|转人工|\
+        let matters = "只退一件|单号错了|just the mug|wrong order|Where is my order?|多久到账|运费退吗|yes, but what about the postage|can I get a voucher|转人工|\
                        I want to speak to a real person|你们就是骗子|this is ridiculous|我要找律师起诉你们|你们太让人失望了|let me talk to support|\
                        yes but not this order|A1001|打错了是T10063|我只退其中一罐|不用了，给我换货";
         assert_read(REFUND, matters, &[Reading::Matter]);

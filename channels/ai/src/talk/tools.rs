@@ -17,6 +17,7 @@ const REFUSALS_MAX: u8 = 2;
 const INTRODUCTION: (usize, usize) = (6, 9);
 /// The same for a failed answer such as "no idea".
 const ANSWER: (usize, usize) = (2, 3);
+const DENIALS: [&str; 3] = ["not", "n't", "不是"];
 const CANCEL: [&str; 6] = ["cancel", "stop", "never mind", "取消", "算了", "退出"];
 /// These withdraw the request whatever follows. "Cancel …" may name the tool's own action.
 const NEVER_MIND: [&str; 2] = ["never mind", "算了"];
@@ -122,15 +123,13 @@ impl Talk {
         if has_moved_on && outcome != ToolOutcome::Failed { self.checkpoint(true) } else { self.after_tool(outcome) }
     }
 
-    fn tool(&self, name: &str) -> Option<ToolInfo> {
+    pub(super) fn tool(&self, name: &str) -> Option<ToolInfo> {
         self.services.as_ref()?.tool(name, self.is_chinese())
     }
 
     /// Whether the customer has said more since they asked for this write. Only a question can wait until it is confirmed.
     pub(super) fn is_write_overtaken(&self, call: &Call) -> bool {
-        let is_more = |message: &Message| {
-            is_statement(message) && !has_question_word(&message.text) && !message.text.contains(['?', '？', '吗'])
-        };
+        let is_more = |message: &Message| is_statement(message) && !is_question(&message.text);
         let is_write = || self.tool(&call.request.tool).is_some_and(|tool| tool.is_write);
         self.progress.form.is_none() && self.heard.iter().any(|message| !message.is_calm() || is_more(message)) && is_write()
     }
@@ -209,8 +208,8 @@ impl Talk {
         let value = asked
             .filter(|one| may_read(one.is_code))
             .and_then(|one| Some((one.name.clone(), (one.read)(message.argument(one.is_code)?)?)));
-        let is_question = message.text.contains(['?', '？']) || has_question_word(&message.text) && has_subject(&message.text);
-        if value.is_none() && is_answer && is_question {
+        let asks = message.text.contains(['?', '？']) || has_question_word(&message.text) && has_subject(&message.text);
+        if value.is_none() && is_answer && asks {
             return;
         }
         let bare = message.text.trim_matches(|sign: char| !sign.is_alphanumeric()).to_lowercase();
@@ -225,8 +224,10 @@ impl Talk {
         }
         self.pop();
         let is_code = asked.is_some_and(|one| one.is_code);
-        let more = match value {
-            Some(_) => Some(beside_code(&message.text)).filter(|more| is_code && !more.is_empty()),
+        let more = match &value {
+            Some((_, code)) => {
+                Some(beside_code(&message.text, code.as_str().unwrap_or_default())).filter(|more| is_code && !more.is_empty())
+            }
             None => Some(message.text.clone()).filter(|text| is_longer(text, ANSWER)),
         };
         if let Some(more) = more.filter(|_| is_statement) {
@@ -310,19 +311,28 @@ fn is_longer(text: &str, (words, characters): (usize, usize)) -> bool {
     text.split_whitespace().count() > words || text.chars().filter(|sign| !sign.is_ascii()).count() > characters
 }
 
-/// The clauses that are about something else than a code.
-fn beside_code(text: &str) -> String {
-    let is_code = |word: &str| word.contains(|sign: char| sign.is_ascii_digit());
-    let own_words = |clause: &str| {
-        let pieces = clause.split_inclusive(|sign: char| !sign.is_ascii_alphanumeric() && sign != '-');
-        let rest: String = pieces
-            .map(|piece| if is_code(piece) { piece.trim_start_matches(|sign: char| sign.is_ascii()) } else { piece })
-            .collect();
-        // A few words beside the code only introduce it.
-        let says_more = !is_code(clause) || is_longer(&rest, INTRODUCTION) || Act::of(&rest) == Act::Complaint;
-        (says_more && has_subject(&rest) && Formula::of(&rest).is_none()).then(|| rest.trim().to_owned())
-    };
-    text.split([',', '，', '.', '。', ';', '；', '!', '！', '\n']).filter_map(own_words).collect::<Vec<_>>().join(", ")
+pub(super) fn is_question(text: &str) -> bool {
+    has_question_word(text) || text.contains(['?', '？', '吗'])
+}
+
+/// The clauses that are about something else than this code. Only a few words before it, without a denial, introduce it.
+fn beside_code(text: &str, code: &str) -> String {
+    const STOPS: [char; 9] = [',', '，', '.', '。', ';', '；', '!', '！', '\n'];
+    let is_part = |sign: char| sign.is_ascii_alphanumeric() || sign == '-';
+    let start =
+        text.to_ascii_lowercase().find(&code.to_ascii_lowercase()).or_else(|| text.find(|sign: char| sign.is_ascii_digit()));
+    let Some(start) = start else { return String::new() };
+    let before = text[..start].trim_end_matches(is_part);
+    let (earlier, introduction) = before.rsplit_once(STOPS).unwrap_or(("", before));
+    let denies = DENIALS.iter().any(|denial| introduction.to_lowercase().trim_end().ends_with(denial));
+    if denies {
+        return text.to_owned();
+    }
+    let introduction = Some(introduction).filter(|words| is_longer(words, INTRODUCTION) || Act::of(words) == Act::Complaint);
+    let clauses =
+        earlier.split(STOPS).chain(introduction).chain(text[start..].trim_start_matches(is_part).split(STOPS)).map(str::trim);
+    let is_about_something = |clause: &&str| has_subject(clause) && Formula::of(clause).is_none();
+    clauses.filter(is_about_something).collect::<Vec<_>>().join(", ")
 }
 
 /// A code in the text that the request leaves out, and that is as long as the one it uses.
@@ -334,4 +344,27 @@ fn other_code(tool: &ToolInfo, request: &ToolRequest, text: &str) -> Option<Stri
         .filter(|word| word.contains(|sign: char| sign.is_ascii_digit()))
         .filter_map(|word| (argument.read)(word)?.as_str().map(str::to_owned))
         .find(|code| code.len() == used.len() && !is_used(code))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn only_an_introduction_and_courtesies_go_with_a_code() {
+        for plain in [
+            "A1001",
+            "Sure, it's a1001",
+            "#A1001, thanks!",
+            "A1001 please",
+            "单号：A1001 麻烦了",
+            "应该是A1001吧",
+            "我的订单号是A1001",
+        ] {
+            assert_eq!(super::beside_code(plain, "A1001"), "", "{plain}");
+        }
+        for more in
+            ["A1001 please cancel it", "A1001 except the kettle", "A1001 只退一件", "A1001 退10元", "not A1001", "不是A1001"]
+        {
+            assert_ne!(super::beside_code(more, "A1001"), "", "{more}");
+        }
+    }
 }

@@ -3,6 +3,7 @@
 //! The order is: danger and a wish for a person, a write's confirmation, the open question, small talk, a form's start, a look-up.
 
 use super::status::{Status, TurnKind};
+use super::tools::is_question;
 use super::{Asked, Content, Deed, Message, Talk, Wants, without_label};
 use crate::answering::FaqAnswer;
 use crate::choices::{Choices, Chosen, escape_markdown};
@@ -206,10 +207,9 @@ impl Talk {
             && !message.is_label()
             && !message.is_menu_click()
             && Act::of(&message.text) == Act::Remark
+            && !self.absorb_small_talk()
         {
-            if !self.absorb_small_talk() {
-                return self.await_rest(&message, Some(entries.clone()));
-            }
+            return self.await_rest(&message, Some(entries.clone()));
         }
         self.use_output(output, modes);
         None
@@ -313,7 +313,13 @@ impl Talk {
     fn answer_part(&mut self, FaqAnswer { mut found, action, .. }: FaqAnswer, rest: String, modes: &Modes) {
         let n = self.heard[0].n;
         let text = self.pop();
-        if action.is_some() {
+        let tool = if let Some(Action::Tool(name)) = &action { self.tool(name) } else { None };
+        if tool.as_ref().is_some_and(|tool| !tool.is_write) {
+            self.deferred.push(rest);
+        } else if tool.is_some() && !is_question(&rest) {
+            self.begun().recall(&text);
+            return self.hand_over(HandOverReason::Tool);
+        } else if action.is_some() {
             // The tool or the form would take the rest for an answer to its question.
             let hint = self.one_at_a_time(&format!("“{}”", rest.chars().take(LABEL_CHARS_MAX).collect::<String>()));
             found.text = format!("{}\n{hint}", found.text).trim_start().to_owned();
