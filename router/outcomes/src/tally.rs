@@ -111,7 +111,7 @@ pub(crate) enum Waited {
     Otherwise,
 }
 
-/// Three significant digits up to a day; longer waits count as a day in percentiles, not in mean and maximum.
+/// A histogram begins with room for a day, at three significant digits, and grows for a longer wait.
 const DAY_MS: u64 = 86_400_000;
 
 /// Waits of one kind of ending. The histogram is made by the first of them.
@@ -127,13 +127,22 @@ impl Waits {
         self.max_ms = self.max_ms.max(waited);
         let histogram =
             self.histogram.get_or_insert_with(|| Histogram::new_with_bounds(1, DAY_MS, 3).expect("the bounds are valid"));
+        if waited > histogram.high() {
+            histogram.auto(true);
+            if histogram.record_n(waited, times).is_ok() {
+                return;
+            }
+        }
         if times == 1 { histogram.saturating_record(waited) } else { histogram.saturating_record_n(waited, times) }
     }
 
     fn merge(&mut self, other: &Self) {
         self.max_ms = self.max_ms.max(other.max_ms);
         match (&mut self.histogram, &other.histogram) {
-            (Some(mine), Some(theirs)) => mine.add(theirs).expect("the bounds are equal"),
+            (Some(mine), Some(theirs)) => {
+                mine.auto(true);
+                mine.add(theirs).expect("it grows");
+            }
             (None, Some(theirs)) => self.histogram = Some(theirs.clone()),
             (_, None) => {}
         }
@@ -298,5 +307,14 @@ mod tests {
             prop_assert_eq!(Tally::restore(20_000, &whole.to_record()).to_record(), whole.to_record());
             prop_assert_eq!(whole.counts().since(tally(left).counts()), *tally(right).counts());
         }
+    }
+
+    #[test]
+    fn percentiles_hold_for_waits_of_several_days() {
+        let [mut all, mut weekend] = [Waits::default(), Waits::default()];
+        all.record(1_000, 1);
+        weekend.record(2 * DAY_MS, 2);
+        all.merge(&weekend);
+        assert_eq!(all.figures(3, 4 * DAY_MS + 1_000).p50_ms, 2 * DAY_MS);
     }
 }
