@@ -1,6 +1,6 @@
 // The agents with their states and loads. The server filters and pages them.
 
-import { Bot, LogOut, Pause, Play } from "lucide-preact";
+import { Bot, LogOut, Moon, Pause, Play } from "lucide-preact";
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { ok } from "../api/client";
@@ -9,7 +9,7 @@ import { count } from "../lib/format";
 import { useAction, useLoad } from "../lib/hooks";
 import { Avatar } from "../ui/avatar";
 import { Button, IconButton } from "../ui/button";
-import { Badge, Problem } from "../ui/feedback";
+import { Badge, Problem, toast } from "../ui/feedback";
 import { Card, type Column, Pager, Table } from "../ui/layout";
 import { type Agent, AGENT_STATES, agentName, type AgentState, labelOf, type LiveView, term } from "../ui/names";
 import { Confirm } from "../ui/overlay";
@@ -44,7 +44,11 @@ export function Agents({ view, filter, onFilter, onShow }: AgentsProps): VNode {
 
   const signOut = (agent: Agent): Promise<unknown> => commandSeat(agent.seat, { act: "sign_out" });
   function controls(agent: Agent): VNode | null {
-    if (agent.ai || agent.state === "signed_out") return null;
+    if (agent.ai) return null;
+    if (agent.state === "signed_out") {
+      const markAway = (): Promise<void> => commandSeat(agent.seat, { act: "away", away: true }).then(() => toast(t("marked-away"), "good"));
+      return <span class="live-controls"><IconButton small key="away" data-act="away" icon={Moon} label={t("act-away")} onClick={() => change.run(markAway)} /></span>;
+    }
     const act = ["paused", "not_responding"].includes(agent.state) ? "ready" : "pause";
     return (
       <span class="live-controls">

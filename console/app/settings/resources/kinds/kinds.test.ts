@@ -28,7 +28,7 @@ test("the AI agent's queue is added once, and falls back on the people's steps",
   const policy = { skills: ["ai"], queue: [support] };
   expect(aiQueuesOf(policy)).toEqual([]);
   const [added] = addAiQueue(policy, "support", { en: "AI", zh: "AI" });
-  expect(added.value).toMatchObject({ name: "assistant", async: true, step: [{ who: "ai", skip_if: "no-seat" }, support.step[0]] });
+  expect(added.value).toMatchObject({ name: "assistant", async: true, step: [{ who: "ai", skip_if: "no-seat" }, { name: "people", who: "(thai and not ai) or ai" }] });
   expect(addAiQueue({ ...policy, queue: [support, added.value] }, "support", { en: "AI", zh: "AI" })).toEqual([]);
 });
 
