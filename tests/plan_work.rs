@@ -294,6 +294,8 @@ fn capacity_repeats_a_sales_handle_time_and_no_incident() {
     };
     let ordinary = week(&[], &[]);
     assert!((week(&[(6, 3.0, 300)], &[]) / ordinary - 1.0).abs() < 0.02);
+    let level = |unusual| answer("capacity", &hourly(&dir, 730, unusual), &["--weeks", "1"])["queues"][0]["daily_level"].take();
+    assert_near(&level(&[(25, 4.0, 300), (26, 4.0, 300)]), level(&[]).as_f64().expect("a level"), 3.0);
     let events = dir.path().join("events.csv").display().to_string();
     std::fs::write(&events, "ds,event\n2027-01-04,sale\n2027-01-11,sale\n").expect("written");
     // Twice the AHT is about 67 more hours of calls.

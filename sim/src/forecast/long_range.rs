@@ -130,12 +130,18 @@ impl LongRange {
     }
 }
 
-/// The days that count with their usual contacts instead of their own. In a year or more, an unusual day may be part of a season.
+/// The days that count with their usual contacts instead of their own. In a year or more, quiet days and peaks that another year
+/// repeats are part of the season.
 pub(crate) fn incidents(series: &Series, events: &Events) -> BTreeMap<DayNumber, f64> {
-    match series.days.keys().next().zip(series.days.keys().next_back()) {
-        Some((first, last)) if last.0 - first.0 + 1 < YEAR_IN_WEEKS => level_changes(series, events, DayNumber(last.0 + 1)).0,
-        _ => BTreeMap::new(),
+    let Some((first, last)) = series.days.keys().next().zip(series.days.keys().next_back()) else { return BTreeMap::new() };
+    let (mut found, _) = level_changes(series, events, DayNumber(last.0 + 1));
+    if last.0 - first.0 + 1 >= YEAR_IN_WEEKS {
+        found.retain(|day, usual| series.total(*day) > Some(*usual));
+        let peaks: Vec<DayNumber> = found.keys().copied().collect();
+        let is_repeat = |one: &DayNumber, other: &DayNumber| (one.0 - other.0).abs().abs_diff(YEAR_IN_WEEKS) <= 7;
+        found.retain(|day, _| !peaks.iter().any(|other| is_repeat(day, other)));
     }
+    found
 }
 
 /// Makes the history agree with the weekdays on which the centre opens now, so that a change is not taken for growth or a season.

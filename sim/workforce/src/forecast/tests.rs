@@ -205,9 +205,13 @@ fn a_new_forecast_keeps_the_overrides_that_still_apply() {
     let campaign = json!({ "first": "2026-03-06", "last": "2026-03-06", "percent": 80 });
     let half_over = json!({ "first": "2026-03-03", "last": "2026-03-04", "contacts": 500 });
     revise(&cx, old.as_str().unwrap(), json!([campaign, half_over])).unwrap();
+    // One that ends before the overrides says nothing of them.
+    make("2026-02-23");
     let new = make("2026-03-04");
     assert_eq!(new["total"]["offered"], 7.0 * 20.0 + 16.0);
     assert!(new["notes"].to_string().contains("left out: 2026-03-03 – 2026-03-04"), "{}", new["notes"]);
+    revise(&cx, new["summary"]["id"].as_str().unwrap(), json!([])).unwrap();
+    assert_eq!(make("2026-03-05")["total"]["offered"], 7.0 * 20.0, "a removed override stays removed");
 }
 
 #[test]

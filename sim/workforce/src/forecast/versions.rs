@@ -207,39 +207,48 @@ fn summary(cx: &Context, name: String, base: &Base, overrides: &[Override], pare
     })
 }
 
-/// The overrides of the newest version that shares a day and a queue with a new base. Notes say which of them are carried over.
+impl Summary {
+    /// Whether its author has had the chance to keep an override, or to remove it.
+    fn covers(&self, one: &Override) -> bool {
+        let has_day = self.first <= one.last && one.first < self.first.plus(self.days.into());
+        has_day && one.queue.as_ref().is_none_or(|queue| self.queues.contains(queue))
+    }
+}
+
+/// The earlier overrides for a new base's days and queues that no later version has dropped. Notes say what is carried over.
 pub(super) fn inherited(cx: &Context, base: &mut Base) -> Result<Vec<Override>> {
     let last = base.first.plus(i32::from(base.days) - 1);
-    let is_shared = |Summary { first, days, queues, .. }: &Summary| {
-        *first <= last && base.first < first.plus((*days).into()) && base.volumes.iter().any(|queue| queues.contains(&queue.name))
-    };
-    let Some(earlier) = newest_first::<Version>(cx)?.into_iter().map(|version| version.value).find(|one| is_shared(&one.summary))
-    else {
-        return Ok(Vec::new());
-    };
+    let has_queue = |name: &String| base.volumes.iter().any(|queue| queue.name == *name);
+    let is_within = |one: &&Override| one.first <= last && base.first <= one.last && one.queue.as_ref().is_none_or(has_queue);
+    let versions = newest_first::<Version>(cx)?;
     let mut kept = Vec::new();
     let mut lost = Vec::new();
-    for one in earlier.overrides.into_iter().filter(|one| one.first <= last && base.first <= one.last) {
-        // A number of contacts is that of all its days together.
-        let is_whole = one.contacts.is_none() || base.first <= one.first && one.last <= last;
-        kept.push(one);
-        if !is_whole || applied(&base.volumes, base.first, &kept).is_err() {
-            lost.extend(kept.pop().map(|one| format!("{} – {}", one.first, one.last)));
+    for (place, version) in versions.iter().enumerate().rev() {
+        let is_latest = |one: &&Override| !versions[..place].iter().any(|newer| newer.value.summary.covers(one));
+        for one in version.value.overrides.iter().filter(is_within).filter(is_latest) {
+            // A number of contacts is that of all its days together.
+            let is_whole = one.contacts.is_none() || base.first <= one.first && one.last <= last;
+            kept.push(one.clone());
+            if !is_whole || applied(&base.volumes, base.first, &kept).is_err() {
+                kept.pop();
+                lost.push(format!("{} – {} {}", one.first, one.last, one.queue.as_deref().unwrap_or("")).trim_end().to_owned());
+            }
         }
     }
-    let name = earlier.summary.name;
     if !kept.is_empty() {
-        base.notes.push(text!(
-            "This forecast began with the overrides of “{name}”. Remove any that the history or an event now covers.",
-            "本预测沿用了“{name}”的人工调整。若历史数据或事件已涵盖其影响，请将其删除。"
-        ));
+        let note = text!(
+            "This forecast began with the overrides of earlier ones. Remove any that the history or an event now covers.",
+            "本预测沿用了此前预测的人工调整。若历史数据或事件已涵盖其影响，请将其删除。"
+        );
+        base.notes.insert(0, note);
     }
     if !lost.is_empty() {
         let lost = lost.join(", ");
-        base.notes.push(text!(
-            "These overrides of “{name}” do not fit this forecast, and were left out: {lost}.",
-            "“{name}”的以下人工调整不适用于本预测，未予沿用：{lost}。"
-        ));
+        let note = text!(
+            "These earlier overrides were left out: {lost}. A number of contacts applies only if the forecast has all its days. Enter them again.",
+            "以下此前的人工调整未予沿用：{lost}。设定的来量只在预测涵盖其全部日期时适用。请重新输入。"
+        );
+        base.notes.insert(0, note);
     }
     Ok(kept)
 }

@@ -15,7 +15,7 @@ use crate::shrinkage;
 use crate::time::{Day, MINUTE_MS};
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_handler::internal::Change;
-use tidegate_plan::internal::{Assignment, ROSTERING_ROUNDS_MAX, solve_by_agent};
+use tidegate_plan::internal::{Assignment, ROSTERING_ROUNDS_MAX, Rostered, Rostering, solve_by_agent};
 use tidegate_plan::{Planner, Stage};
 
 const PEOPLE_MAX: usize = 1_000;
@@ -178,24 +178,34 @@ impl Task {
         let (schedule, mut model) = (&self.schedule, Model::week(&self.schedule)?);
         let policy = model.policy()?;
         let (options, mut rostering) = model.rules();
-        for member in &schedule.people {
-            let last_off = if is_scheduled(schedule, member) { self.fixed_until } else { Some(schedule.week.plus(WEEK_DAYS - 1)) };
-            if let Some((name, last)) = model.name(&member.id).zip(last_off.filter(|last| *last >= schedule.week)) {
+        let keep_off = |rostering: &mut Rostering, are_scheduled: bool, last: Day| {
+            let members = schedule.people.iter().filter(|member| is_scheduled(schedule, member) == are_scheduled);
+            for name in members.filter_map(|member| model.name(&member.id)) {
                 let pattern = rostering.patterns.entry(name.to_owned()).or_insert_with(|| rostering.everybody.clone());
                 pattern.off.push(number(schedule.week)..=number(last));
             }
+        };
+        keep_off(&mut rostering, false, schedule.week.plus(WEEK_DAYS - 1));
+        let unbound =
+            Rostering { kept: model.assignments(&kept(&Schedule { shifts: Vec::new(), ..schedule.clone() })), ..rostering.clone() };
+        if let Some(last) = self.fixed_until.filter(|last| *last >= schedule.week) {
+            keep_off(&mut rostering, true, last);
         }
         rostering.kept = model.assignments(&kept(schedule));
         let watch = |stage, _| report(progress, stage);
         let planner = Planner::new(&model.scenario, &policy, progress).with_progress(&watch);
+        // The search moves its requirement with the roster, so only one without this week's kept shifts tells what the forecast needs.
+        let needed = (!schedule.shifts.is_empty()).then(|| solve_by_agent(&planner, &options, &unbound).ok()).flatten();
         let solved = solve_by_agent(&planner, &options, &rostering);
         progress.check()?;
         let solved =
             solved.map_err(|error| Error::refused(text!("No schedule could be made: {error}", "无法生成班表：{error}")))?;
 
-        let pool = |(groups, required): (Vec<usize>, _)| Pool { skills: model.skills_in(&groups), required };
-        let pools = if solved.pools.len() > 1 { solved.pools.into_iter().map(pool).collect() } else { Vec::new() };
-        let mut draft = Schedule { required: solved.required, pools, ..schedule.clone() };
+        let Rostered { required, pools, .. } = needed.as_ref().unwrap_or(&solved);
+        let pool =
+            |(groups, required): &(Vec<usize>, Vec<f64>)| Pool { skills: model.skills_in(groups), required: required.clone() };
+        let pools = if pools.len() > 1 { pools.iter().map(pool).collect() } else { Vec::new() };
+        let mut draft = Schedule { required: required.clone(), pools, ..schedule.clone() };
         let mut changes = files::keep_inputs(cx, &model, (&options, &rostering), &mut draft)?;
         self.take(&model, &solved.shifts, &mut draft);
         changes.extend(records::save_draft(&draft)?);

@@ -120,6 +120,10 @@ fn a_week_says_when_its_forecast_is_outdated_and_takes_the_new_one_with_its_shif
     let forecast = forecast::sample(&cx, "UTC", day(WEEK), 7, &[("sales", 6.0)]);
     solve(&cx, json!({ "forecast": forecast.id })).unwrap();
     let old = shifts(&cx, WEEK);
+    let required = || current(&cx, day(WEEK)).unwrap().required;
+    let first = required();
+    solve(&cx, json!({ "forecast": forecast.id, "revision": read(&cx, WEEK)["revision"], "keep_shifts": true })).unwrap();
+    assert_eq!(required(), first, "the same forecast needs the same agents");
     let revise = |percent: i32| {
         let overrides = json!({ "overrides": [{ "first": "2026-03-10", "last": "2026-03-10", "percent": percent }] });
         call(&cx, "POST", &format!("forecasts/{}/versions", forecast.id), overrides).unwrap()["id"].take()
