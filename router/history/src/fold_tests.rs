@@ -374,6 +374,16 @@ fn accepting_a_callback_answers_only_a_customer_who_did_not_write() {
 }
 
 #[test]
+fn a_callback_that_is_tried_again_has_had_no_response() {
+    let call = |event| Item::Call { event, seat: AGENT };
+    let mut script = Script::new();
+    script.begin(0, Direction::Inbound, true).queue(0, &[], SALES);
+    script.items(5, &[call(CallEvent::Started), call(CallEvent::Answered), Item::CallbackMissed { due: Timestamp(9) }]);
+    script.items(9, &[call(CallEvent::Started), call(CallEvent::Answered)]);
+    assert_eq!(script.responses().first_response.percentile(50, false), Some(Millis(9)));
+}
+
+#[test]
 fn a_voicemail_is_answered_when_its_caller_is_reached() {
     let call = |event| Item::Call { event, seat: AGENT };
     for (event, expected) in [(CallEvent::Ended, (None, 1)), (CallEvent::Answered, (Some(Millis(8)), 0))] {

@@ -69,6 +69,16 @@ fn bounced(items: &[TranscriptItem], later: &[TranscriptItem]) -> BTreeSet<u32> 
     bounced
 }
 
+/// Whether the call that was answered with item `n` reached nobody after all.
+fn is_missed_callback(items: &[TranscriptItem], n: u32) -> bool {
+    let is_missed = |item: &TranscriptItem| match item.item {
+        Item::CallbackMissed { .. } | Item::Ended { exit: Exit::CallbackNotReached } => Some(true),
+        Item::Assigned { .. } | Item::Transferred => Some(false),
+        _ => None,
+    };
+    items.iter().filter(|item| item.n > n).find_map(is_missed).unwrap_or(false)
+}
+
 impl Timeline {
     /// Since when the customer has waited for a reply or for their next agent.
     pub fn waits_since(&self) -> Option<Timestamp> {
@@ -162,7 +172,7 @@ impl Timeline {
                         line.reply(at, serving, is_with_ai);
                     }
                 }
-                Item::Call { event: CallEvent::Answered, .. } => {
+                Item::Call { event: CallEvent::Answered, .. } if !is_missed_callback(items, n) => {
                     is_voicemail = false;
                     line.reply(at, serving, is_with_ai);
                 }
