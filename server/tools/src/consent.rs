@@ -8,10 +8,9 @@ use tidegate_answers::text::{is_han, plain};
 
 /// A longer message says more than yes or no.
 const CHARS_MAX: usize = 100;
-/// Fewer words, such as "wait" or "等一下", only hesitate.
-const MATTER_BYTES_MIN: usize = 10;
-/// So do these.
-const HESITATIONS: [&str; 7] = ["let me think", "let me check", "one moment", "just a moment", "稍等一下", "我想一下", "让我想想"];
+/// These say nothing about the matter, so the question is asked again.
+const HESITATIONS: &str = "hm|hmm|um|wait|hold on|let me think|let me check|one moment|just a moment|\
+    哦|啊|稍等|稍等一下|等等|等一下|先别|我想想|我想一下|让我想想";
 const SEPARATORS: [char; 5] = [' ', ',', '.', '!', '~'];
 const CONFIRM: &str = "confirm|确认";
 /// In a tool's title, these do not say what it does.
@@ -32,9 +31,6 @@ const WORDS: [(Word, &str); 6] = [
     ),
     (Word::Confirm, CONFIRM),
 ];
-const INTERROGATIVES: &str = "what|when|where|which|who|why|how|do i|do you|\
-    吗|呢|什么|怎么|啥|为何|如何|多少|多久|哪|几天|几号|几点|是否|能否|能不能|可不可以|是不是|有没有|会不会|要不要";
-const AUXILIARIES: &str = "can|could|will|would|is|are|does|did|has|have|may|should";
 
 /// What a reply to a write's question says.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -99,13 +95,11 @@ pub(super) fn read(message: &str, names: &[String]) -> Reading {
     }
     let signals = Signals::of(message);
     // A correction or a condition must close the question, or the next "yes" would confirm what the customer no longer wants.
-    let is_hesitation = HESITATIONS.contains(&text.as_str());
-    let letters: usize = text.chars().filter(|sign| sign.is_alphanumeric()).map(char::len_utf8).sum();
-    let says_more = letters >= MATTER_BYTES_MIN && !is_hesitation || text.contains(|sign: char| sign.is_ascii_digit());
+    let bare = text.replace(|sign: char| !sign.is_alphanumeric() && sign != '\'', " ");
+    let bare = bare.trim_end_matches(['吗', ' ']).trim_start();
+    let says_more = words(bare, names).is_none() && HESITATIONS.split('|').all(|hesitation| hesitation != bare);
     let needs_person = signals.wants_person || signals.mood == Mood::Angry || signals.topics.iter().next().is_some();
-    // "Confirm?" asks nothing that could be looked up.
-    let is_echo = words(text.trim_end_matches(['?', '吗', ' ']), names).is_some();
-    if needs_person || (says_more || is_question(&text)) && !is_echo { Reading::Matter } else { Reading::Unclear }
+    if needs_person || says_more { Reading::Matter } else { Reading::Unclear }
 }
 
 /// The answer to any question of yes or no. "OK" and "好的" only acknowledge, so they are neither.
@@ -174,11 +168,6 @@ fn meaning(words: &[Word], has_comma: bool) -> Reading {
     }
 }
 
-fn is_question(text: &str) -> bool {
-    let mut openers = text.split([',', '.', '!']).filter_map(|clause| clause.trim().split_once(' '));
-    text.contains('?') || has_phrase(text, INTERROGATIVES) || openers.any(|(first, _)| has_phrase(first, AUXILIARIES))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -221,7 +210,8 @@ mod tests {
         assert_read(REFUND, "2|No, thanks|不用了|算了|取消|不退款|不确认|don't confirm|no refund", &[Reading::No]);
         let unclear = "好的|OK|嗯嗯|👍|稍等|等一下|hmm|wait|let me think|?|确认？";
         assert_read(REFUND, unclear, &[Reading::Unclear]);
-        let matters = "只退一件|单号错了|just the mug|wrong order|Where is my order?|多久到账|运费退吗|yes, but what about the postage|can I get a voucher|转人工|\
+        let matters = "错了|换货吧|just one|只退一件|just the mug|\
+                       Where is my order?|多久到账|运费退吗|yes, but what about the postage|can I get a voucher|转人工|\
                        I want to speak to a real person|你们就是骗子|this is ridiculous|我要找律师起诉你们|你们太让人失望了|let me talk to support|\
                        yes but not this order|A1001|打错了是T10063|我只退其中一罐|不用了，给我换货";
         assert_read(REFUND, matters, &[Reading::Matter]);

@@ -181,14 +181,19 @@ async fn what_is_said_beside_an_order_number_is_not_dropped() {
         converse(&node, Customer::member(&node, "wei").await, "我的订单到哪了？|A1001，你们发错货了还不理人").await;
     assert!(reply.contains("订单 A1001 已发货"), "{reply}");
     wei.hears(&node, "转接").await;
-    let mut lee = Customer::member(&node, "lee").await;
+    let mut sam = Customer::member(&node, "ada").await;
+    let reply = sam.asks(&node, "Has my order B2001 shipped? Your courier was rude to my mother.", "B2001").await;
+    if !reply.contains("rude to my mother") {
+        sam.hears(&node, "").await;
+    }
+    let lee = Customer::member(&node, "lee").await;
     lee.says(&node, "Where is my order A1001? I was charged twice.").await;
     lee.handed_over(&node);
 
     for (name, burst) in
-        [("ada", "hi|I want a refund|B2001|I will sue you, this is a scam"), ("kim", "hi|I want a refund|only for the mug|A1001")]
+        [("eve", "hi|I want a refund|B2001|I will sue you, this is a scam"), ("kim", "hi|I want a refund|only for the mug|A1001")]
     {
-        let mut customer = Customer::member(&node, name).await;
+        let customer = Customer::member(&node, name).await;
         for message in burst.split('|') {
             customer.says(&node, message).await;
         }

@@ -421,7 +421,7 @@ impl Talk {
 
     fn take_reply(&mut self, n: u32, seat: SeatId, text: &str) {
         let is_own = seat == self.seat;
-        self.remark = None;
+        self.remark.take_if(|_| self.progress.call.is_none());
         self.answer = if is_own { n } else { 0 };
         // The label is for customers.
         self.line(n, Speaker::Agent, without_label(text).to_owned());

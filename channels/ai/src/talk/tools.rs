@@ -17,7 +17,7 @@ const REFUSALS_MAX: u8 = 2;
 const INTRODUCTION: (usize, usize) = (6, 9);
 /// The same for a failed answer such as "no idea".
 const ANSWER: (usize, usize) = (2, 3);
-const DENIALS: [&str; 3] = ["not", "n't", "不是"];
+const DENIALS: [&str; 5] = ["not ", "n't ", "不是", "不要", "别"];
 const CANCEL: [&str; 6] = ["cancel", "stop", "never mind", "取消", "算了", "退出"];
 /// These withdraw the request whatever follows. "Cancel …" may name the tool's own action.
 const NEVER_MIND: [&str; 2] = ["never mind", "算了"];
@@ -160,7 +160,26 @@ impl Talk {
             let hint = self.one_at_a_time(&other);
             self.preface = Some(self.preface.take().map(|preface| preface + "\n").unwrap_or_default() + &hint);
         }
+        if !tool.is_write && self.deferred.is_empty() && self.progress.form.is_none() && !self.is_mail() {
+            self.keep_statements(opening);
+        }
         self.collect(&tool, request, false);
+    }
+
+    /// Keeps the sentences that stand beside a question, since a read answers only that.
+    fn keep_statements(&mut self, text: &str) {
+        let sentences = text.split_inclusive(['.', '。', '!', '！', '?', '？', '\n']).map(str::trim);
+        let (questions, others): (Vec<_>, Vec<_>) = sentences.partition(|sentence| is_question(sentence));
+        let is_statement = |sentence: &&str| {
+            has_subject(sentence) && Formula::of(sentence).is_none() && !sentence.contains(|sign: char| sign.is_ascii_digit())
+        };
+        for sentence in others.into_iter().filter(is_statement).filter(|_| !questions.is_empty()) {
+            if Act::of(sentence) == Act::Complaint {
+                self.deferred.push(sentence.to_owned());
+            } else {
+                self.remark = Some(sentence.to_owned());
+            }
+        }
     }
 
     /// Tells the customer to bring this up again.
@@ -232,7 +251,7 @@ impl Talk {
         };
         if let Some(more) = more.filter(|_| is_statement) {
             // It may limit the request, as "only one of the items" does, and the tool would not heed it.
-            if tool.is_write {
+            if tool.is_write || value.is_some() && more == message.text {
                 self.begun().recall(&message.text);
                 return self.hand_over(HandOverReason::Tool);
             }
@@ -315,7 +334,7 @@ pub(super) fn is_question(text: &str) -> bool {
     has_question_word(text) || text.contains(['?', '？', '吗'])
 }
 
-/// The clauses that are about something else than this code. Only a few words before it, without a denial, introduce it.
+/// The clauses that are about something else than this code. Only a few words before it introduce it. After a denial, all the text.
 fn beside_code(text: &str, code: &str) -> String {
     const STOPS: [char; 9] = [',', '，', '.', '。', ';', '；', '!', '！', '\n'];
     let is_part = |sign: char| sign.is_ascii_alphanumeric() || sign == '-';
@@ -324,8 +343,7 @@ fn beside_code(text: &str, code: &str) -> String {
     let Some(start) = start else { return String::new() };
     let before = text[..start].trim_end_matches(is_part);
     let (earlier, introduction) = before.rsplit_once(STOPS).unwrap_or(("", before));
-    let denies = DENIALS.iter().any(|denial| introduction.to_lowercase().trim_end().ends_with(denial));
-    if denies {
+    if DENIALS.iter().any(|denial| introduction.to_lowercase().contains(denial)) {
         return text.to_owned();
     }
     let introduction = Some(introduction).filter(|words| is_longer(words, INTRODUCTION) || Act::of(words) == Act::Complaint);
@@ -361,9 +379,14 @@ mod tests {
         ] {
             assert_eq!(super::beside_code(plain, "A1001"), "", "{plain}");
         }
-        for more in
-            ["A1001 please cancel it", "A1001 except the kettle", "A1001 只退一件", "A1001 退10元", "not A1001", "不是A1001"]
-        {
+        for more in [
+            "A1001 please cancel it",
+            "A1001 except the kettle",
+            "A1001 只退一件",
+            "A1001 退10元",
+            "don't refund A1001",
+            "别退A1001",
+        ] {
             assert_ne!(super::beside_code(more, "A1001"), "", "{more}");
         }
     }
