@@ -212,6 +212,12 @@ fn a_new_forecast_keeps_the_overrides_that_still_apply() {
     assert!(new["notes"].to_string().contains("left out: 2026-03-03 – 2026-03-04"), "{}", new["notes"]);
     revise(&cx, new["summary"]["id"].as_str().unwrap(), json!([])).unwrap();
     assert_eq!(make("2026-03-05")["total"]["offered"], 7.0 * 20.0, "a removed override stays removed");
+
+    let growth = json!({ "first": "2026-03-12", "last": "2026-03-17", "percent": 50 });
+    let fixed = json!({ "first": "2026-03-17", "last": "2026-03-17", "contacts": 100 });
+    revise(&cx, make("2026-03-12")["summary"]["id"].as_str().unwrap(), json!([growth, fixed])).unwrap();
+    make("2026-03-09");
+    assert_eq!(make("2026-03-12")["days"][5]["sum"]["offered"], 100.0, "they keep their order");
 }
 
 #[test]

@@ -221,18 +221,24 @@ pub(super) fn inherited(cx: &Context, base: &mut Base) -> Result<Vec<Override>> 
     let has_queue = |name: &String| base.volumes.iter().any(|queue| queue.name == *name);
     let is_within = |one: &&Override| one.first <= last && base.first <= one.last && one.queue.as_ref().is_none_or(has_queue);
     let versions = newest_first::<Version>(cx)?;
-    let mut kept = Vec::new();
-    let mut lost = Vec::new();
+    let mut wanted = Vec::new();
     for (place, version) in versions.iter().enumerate().rev() {
         let is_latest = |one: &&Override| !versions[..place].iter().any(|newer| newer.value.summary.covers(one));
-        for one in version.value.overrides.iter().filter(is_within).filter(is_latest) {
-            // A number of contacts is that of all its days together.
-            let is_whole = one.contacts.is_none() || base.first <= one.first && one.last <= last;
-            kept.push(one.clone());
-            if !is_whole || applied(&base.volumes, base.first, &kept).is_err() {
-                kept.pop();
-                lost.push(format!("{} – {} {}", one.first, one.last, one.queue.as_deref().unwrap_or("")).trim_end().to_owned());
-            }
+        wanted.extend(version.value.overrides.iter().filter(is_within).filter(is_latest));
+    }
+    // Their order matters, and is that in which they were first entered.
+    wanted.sort_by_cached_key(|one| {
+        versions.iter().rev().flat_map(|version| &version.value.overrides).position(|other| other == *one)
+    });
+    let mut kept = Vec::new();
+    let mut lost = Vec::new();
+    for one in wanted {
+        // A number of contacts is that of all its days together.
+        let is_whole = one.contacts.is_none() || base.first <= one.first && one.last <= last;
+        kept.push(one.clone());
+        if !is_whole || applied(&base.volumes, base.first, &kept).is_err() {
+            kept.pop();
+            lost.push(format!("{} – {} {}", one.first, one.last, one.queue.as_deref().unwrap_or("")).trim_end().to_owned());
         }
     }
     if !kept.is_empty() {
