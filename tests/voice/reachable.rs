@@ -45,6 +45,7 @@ async fn a_call_on_a_phone_outlasts_the_agents_desk() {
     agent.answers();
     caller.hears(&[AGENT]);
     drop(desk);
+    // Paces: three leases pass.
     tokio::time::sleep(std::time::Duration::from_secs(3)).await;
     assert!(!agent.has("BYE") && centre.seat(1)["claims"][0].is_object(), "{}", centre.seat(1));
     caller.hangs_up();

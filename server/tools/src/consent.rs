@@ -3,6 +3,7 @@
 //! Every word of a yes must be a known one. So a complaint, a condition or a question can never confirm, whatever its words are.
 
 use super::settings::ToolSettings;
+use tidegate_answers::internal::Formula;
 use tidegate_answers::signals::{Mood, Signals};
 use tidegate_answers::text::{is_han, plain};
 
@@ -10,7 +11,7 @@ use tidegate_answers::text::{is_han, plain};
 const CHARS_MAX: usize = 100;
 /// These say nothing about the matter, so the question is asked again.
 const HESITATIONS: &str = "hm|hmm|um|wait|hold on|let me think|let me check|one moment|just a moment|\
-    哦|啊|稍等|稍等一下|等等|等一下|先别|我想想|我想一下|让我想想";
+    哦|啊|稍等|稍等一下|等等|等一下|先别|确认一下|确认下|我确认一下|我想想|我想一下|让我想想";
 const SEPARATORS: [char; 5] = [' ', ',', '.', '!', '~'];
 const CONFIRM: &str = "confirm|确认";
 /// In a tool's title, these do not say what it does.
@@ -97,7 +98,9 @@ pub(super) fn read(message: &str, names: &[String]) -> Reading {
     // A correction or a condition must close the question, or the next "yes" would confirm what the customer no longer wants.
     let bare = text.replace(|sign: char| !sign.is_alphanumeric() && sign != '\'', " ");
     let bare = bare.trim_end_matches(['吗', ' ']).trim_start();
-    let says_more = words(bare, names).is_none() && HESITATIONS.split('|').all(|hesitation| hesitation != bare);
+    let says_more = words(bare, names).is_none()
+        && HESITATIONS.split('|').all(|hesitation| hesitation != bare)
+        && Formula::of(message).is_none();
     let needs_person = signals.wants_person || signals.mood == Mood::Angry || signals.topics.iter().next().is_some();
     if needs_person || says_more { Reading::Matter } else { Reading::Unclear }
 }
@@ -208,7 +211,7 @@ mod tests {
     #[test]
     fn a_plain_no_declines_and_only_a_matter_of_its_own_is_not_asked_again() {
         assert_read(REFUND, "2|No, thanks|不用了|算了|取消|不退款|不确认|don't confirm|no refund", &[Reading::No]);
-        let unclear = "好的|OK|嗯嗯|👍|稍等|等一下|hmm|wait|let me think|?|确认？";
+        let unclear = "好的|可以|确认一下|OK|嗯嗯|👍|稍等|等一下|hmm|wait|let me think|?|确认？";
         assert_read(REFUND, unclear, &[Reading::Unclear]);
         let matters = "错了|换货吧|just one|只退一件|just the mug|\
                        Where is my order?|多久到账|运费退吗|yes, but what about the postage|can I get a voucher|转人工|\

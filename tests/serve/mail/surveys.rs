@@ -63,6 +63,7 @@ async fn an_e_mail_waits_until_its_reply() {
     soon("ready", wang.ready()).await;
     shop.post(&letter(WEI, "a", &[], "The lid is broken."));
     let claim = super::take(&mut wang).await;
+    // Paces: the reply comes after the target.
     tokio::time::sleep(std::time::Duration::from_millis(1_100)).await;
     soon("the reply", wang.send_text(&claim.claim, "We will send a new one.")).await;
     soon("the end", wang.end(&claim.claim)).await;
