@@ -52,8 +52,8 @@ async fn a_call_on_a_phone_outlasts_the_agents_desk() {
     until("the end of the lease", || (centre.seat(1)["presence"] == "signed_out").then_some(()));
 }
 
-#[test]
-fn a_carriers_failures_cost_a_callback_no_attempt() {
+/// A callback with one attempt meets these final responses, and only the last of them uses the attempt.
+fn callback_outlasts(statuses: &[&str]) {
     let [mut customer, mut agent] = [CALLER, AGENT].map(Phone::new);
     let site = site("callback_key = '1'\ndial = ['+1555*']", &(carrier(&customer) + &phones(&[agent.uri()])));
     site.edit("policy.toml", "callback_again_after", "callback_attempts = 1\ncallback_again_after");
@@ -66,7 +66,7 @@ fn a_carriers_failures_cost_a_callback_no_attempt() {
     caller.presses("1");
     caller.is_hung_up_on();
     centre.ready(1);
-    for status in ["503 Service Unavailable", "403 Forbidden", "486 Busy"] {
+    for status in statuses {
         agent.answers();
         let invite = customer.expect("INVITE");
         if status.starts_with("403") {
@@ -75,12 +75,23 @@ fn a_carriers_failures_cost_a_callback_no_attempt() {
         customer.reply(&invite, status, "");
         agent.is_hung_up_on();
     }
-    assert_eq!(centre.told("ended callback_not_reached").iter().filter(|line| *line == "not_placed").count(), 2);
+    let excused = centre.told("ended callback_not_reached").iter().filter(|line| *line == "not_placed").count();
+    assert_eq!(excused, statuses.len() - 1);
     let report = || centre.get(&format!("/v1/tenants/1/reports/responses?{ALWAYS}"))["total"].take();
     let total = until("the history", || Some(report()).filter(|total| total["unanswered"] == 1));
     assert_eq!(total["first_response_count"], 0);
     let stays = centre.get(&format!("/v1/tenants/1/reports/stays?{ALWAYS}"))["total"].take();
     assert_eq!([&stays["offered"], &stays["answered"]], [1, 0]);
+}
+
+#[test]
+fn a_carriers_failures_cost_a_callback_no_attempt() {
+    callback_outlasts(&["503 Service Unavailable", "403 Forbidden", "486 Busy"]);
+}
+
+#[test]
+fn a_number_that_is_unavailable_uses_an_attempt_only_after_six_tries() {
+    callback_outlasts(&["480 Temporarily Unavailable"; 7]);
 }
 
 #[test]

@@ -13,6 +13,9 @@ use tidegate_model::output::Item;
 use tidegate_model::task::{Task, TaskAction};
 use tidegate_model::{ReasonName, SeatId};
 
+/// How often a callback may find its number unavailable without using up an attempt. After that, the phone is probably switched off.
+const UNAVAILABLE_MAX: usize = 6;
+
 /// Why a call ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cause {
@@ -100,6 +103,23 @@ impl Call {
         is_known && matches!(start, Some(Item::Call { event: CallEvent::Dialled, .. }))
     }
 
+    /// Whether a callback's attempt failed for a reason that should not count against its customer.
+    async fn is_excused(&self, cause: Cause) -> bool {
+        let Some(customer) = self.customer.as_ref().filter(|customer| customer.direction == CallDirection::Outbound) else {
+            return false;
+        };
+        if self.line.rings_nobody(customer.is_unrung()) || customer.was_not_placed(cause) {
+            return true;
+        }
+        // A carrier in trouble sends the same status as a phone without a signal.
+        if customer.summary().status != Some(480) || !customer.is_unrung() {
+            return false;
+        }
+        let items = self.log.host.transcript(self.log.tenant, self.log.conversation, 0).await.unwrap_or_default();
+        let of_contact = items.iter().rev().take_while(|item| !matches!(item.item, Item::Began { .. }));
+        of_contact.filter(|item| matches!(item.item, Item::Call { event: CallEvent::NotPlaced, .. })).count() < UNAVAILABLE_MAX
+    }
+
     /// `unconnected` is the reason to record if the customer was dialled and has not answered.
     pub(super) async fn end_with(&mut self, cause: Cause, unconnected: Failure) -> Step {
         if std::mem::replace(&mut self.is_over, true) {
@@ -113,11 +133,7 @@ impl Call {
         let owner = self.parties.iter().map(|party| party.agent).find(|agent| agent.has_accepted && agent.role.is_none());
         // These two reasons say more than the cause does.
         let said = if matches!(unconnected, Failure::Rejected | Failure::Invalid) { unconnected.slug() } else { cause.slug() };
-        let is_carriers_fault = self.view.is_callback
-            && self.customer.as_ref().is_some_and(|customer| {
-                customer.direction == CallDirection::Outbound
-                    && (self.line.rings_nobody(customer.is_unrung()) || customer.was_not_placed(cause))
-            });
+        let is_excused = self.view.is_callback && self.is_excused(cause).await;
         let is_dialled = self.customer.as_ref().is_some_and(|customer| customer.direction == CallDirection::Outbound);
         let mut records = self.hang_up_all(said, unconnected).await;
         // Hanging up is the usual way to end a message.
@@ -135,7 +151,7 @@ impl Call {
             (Cause::Shutdown | Cause::Failed, _) if !self.is_web => {
                 sweep::rescue(&self.slot.exchange, &self.log, Some(&self.line), &self.log.view(0).await?).await?
             }
-            (_, Some(agent)) if was_ringing && is_carriers_fault && self.log.takes(CallEvent::NotPlaced.since()).await? => {
+            (_, Some(agent)) if was_ringing && is_excused && self.log.takes(CallEvent::NotPlaced.since()).await? => {
                 self.log.event(CallEvent::NotPlaced, agent.seat, "").await?;
             }
             (_, Some(agent)) if (was_ringing || is_dialled && cause == Cause::Customer && !was_live) && self.view.is_callback => {
