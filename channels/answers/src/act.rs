@@ -84,7 +84,7 @@ pub fn has_question_word(text: &str) -> bool {
 }
 
 /// Whether a message is worded as a question or a wish, and does not only state something.
-pub(crate) fn asks(text: &str) -> bool {
+pub fn asks(text: &str) -> bool {
     let plain = plain(text);
     let letters: Vec<char> = plain.chars().collect();
     has_question_word(text)

@@ -2,7 +2,7 @@
 
 pub use crate::review::coaching::{Coaching, coaching};
 
-pub use crate::act::{Act, has_question_word};
+pub use crate::act::{Act, asks, has_question_word};
 pub use crate::faq::action::{Action, actions, add_entries};
 pub use crate::formula::Formula;
 pub use crate::matching::{

@@ -57,7 +57,7 @@ enum Word {
     Trailing,
     /// The action's name.
     Action,
-    /// It counts only beside the action's name: "confirm the order" does not agree to cancel it.
+    /// A yes with it counts only beside the action's name: "confirm the order" does not agree to cancel it.
     Object,
 }
 
@@ -159,10 +159,9 @@ fn first_word<'a>(text: &'a str, names: &[String]) -> Option<(Word, &'a str)> {
 fn meaning(words: &[Word], has_comma: bool) -> Reading {
     let has = |word| words.contains(&word);
     let mut opening = words.iter().take_while(|word| !matches!(word, Word::Confirm | Word::Yes | Word::No));
-    if opening.any(|word| *word == Word::Trailing) || has(Word::Object) && !has(Word::Action) {
-        return Reading::Unclear;
-    }
+    let is_vague = opening.any(|word| *word == Word::Trailing) || has(Word::Object) && !has(Word::Action);
     match (has(Word::Confirm) || has(Word::Yes), has(Word::No)) {
+        (true, false) if is_vague => Reading::Unclear,
         (true, false) if words.iter().all(|word| matches!(word, Word::Confirm | Word::Action)) => Reading::Confirm,
         (true, false) => Reading::Yes,
         // "No, refund it" is not "no refund".
@@ -211,6 +210,7 @@ mod tests {
     #[test]
     fn a_plain_no_declines_and_only_a_matter_of_its_own_is_not_asked_again() {
         assert_read(REFUND, "2|No, thanks|不用了|算了|取消|不退款|不确认|don't confirm|no refund", &[Reading::No]);
+        assert_read(REFUND, "不是这个订单|不要这个|算了吧|不用了吧|取消申请|cancel it|please cancel the request", &[Reading::No]);
         let unclear = "好的|可以|确认一下|OK|嗯嗯|👍|稍等|等一下|hmm|wait|let me think|?|确认？";
         assert_read(REFUND, unclear, &[Reading::Unclear]);
         let matters = "错了|换货吧|just one|只退一件|just the mug|\

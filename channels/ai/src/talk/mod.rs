@@ -4,6 +4,7 @@
 //! transcript itself says what is open. After a restart everything is read again and only the rest is done; a hand-over whose summary
 //! stands there is finished. Only one thing is on its way at a time. Forms and tools also log their `progress`.
 
+mod clauses;
 mod forms;
 mod language;
 mod message;

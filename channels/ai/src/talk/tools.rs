@@ -1,5 +1,6 @@
 //! Asks for a tool's arguments, and goes on after its outcome. The server asks for a write's confirmation and reads the answer.
 
+use super::clauses::{ANSWER, beside_code, beside_request, is_longer, is_question};
 use super::progress::Call;
 use super::status::{Status, TurnKind};
 use super::{Content, Message, Talk};
@@ -13,11 +14,6 @@ use tidegate_model::output::{HandOverReason, Item};
 use tidegate_model::port::TranscriptItem;
 
 const REFUSALS_MAX: u8 = 2;
-/// The most English words, and Chinese characters, of a phrase such as "I think the order number is".
-const INTRODUCTION: (usize, usize) = (6, 9);
-/// The same for a failed answer such as "no idea".
-const ANSWER: (usize, usize) = (2, 3);
-const DENIALS: [&str; 5] = ["not ", "n't ", "不是", "不要", "别"];
 const CANCEL: [&str; 6] = ["cancel", "stop", "never mind", "取消", "算了", "退出"];
 /// These withdraw the request whatever follows. "Cancel …" may name the tool's own action.
 const NEVER_MIND: [&str; 2] = ["never mind", "算了"];
@@ -166,19 +162,14 @@ impl Talk {
         self.collect(&tool, request, false);
     }
 
-    /// Keeps the sentences that stand beside a question, since a read answers only that.
+    /// Keeps what stands beside the request, since a read answers only that.
     fn keep_statements(&mut self, text: &str) {
-        let sentences = text.split_inclusive(['.', '。', '!', '！', '?', '？', '\n']).map(str::trim);
-        let (questions, others): (Vec<_>, Vec<_>) = sentences.partition(|sentence| is_question(sentence));
-        let is_statement = |sentence: &&str| {
-            has_subject(sentence) && Formula::of(sentence).is_none() && !sentence.contains(|sign: char| sign.is_ascii_digit())
-        };
-        for sentence in others.into_iter().filter(is_statement).filter(|_| !questions.is_empty()) {
-            if Act::of(sentence) == Act::Complaint {
-                self.deferred.push(sentence.to_owned());
-            } else {
-                self.remark = Some(sentence.to_owned());
-            }
+        let is_matter = |clause: &&str| matches!(Act::of(clause), Act::Complaint | Act::Danger | Act::Person);
+        let (matters, remarks): (Vec<_>, Vec<_>) =
+            beside_request(text).into_iter().partition(|clause| is_matter(clause) && Formula::of(clause).is_none());
+        self.deferred.extend(matters.into_iter().map(str::to_owned));
+        if !remarks.is_empty() {
+            self.remark = Some(remarks.join(", "));
         }
     }
 
@@ -326,33 +317,6 @@ fn is_statement(message: &Message) -> bool {
     !message.is_card() && !message.is_label() && has_subject(&message.text) && Formula::of(&message.text).is_none()
 }
 
-fn is_longer(text: &str, (words, characters): (usize, usize)) -> bool {
-    text.split_whitespace().count() > words || text.chars().filter(|sign| !sign.is_ascii()).count() > characters
-}
-
-pub(super) fn is_question(text: &str) -> bool {
-    has_question_word(text) || text.contains(['?', '？', '吗'])
-}
-
-/// The clauses that are about something else than this code. Only a few words before it introduce it. After a denial, all the text.
-fn beside_code(text: &str, code: &str) -> String {
-    const STOPS: [char; 9] = [',', '，', '.', '。', ';', '；', '!', '！', '\n'];
-    let is_part = |sign: char| sign.is_ascii_alphanumeric() || sign == '-';
-    let start =
-        text.to_ascii_lowercase().find(&code.to_ascii_lowercase()).or_else(|| text.find(|sign: char| sign.is_ascii_digit()));
-    let Some(start) = start else { return String::new() };
-    let before = text[..start].trim_end_matches(is_part);
-    let (earlier, introduction) = before.rsplit_once(STOPS).unwrap_or(("", before));
-    if DENIALS.iter().any(|denial| introduction.to_lowercase().contains(denial)) {
-        return text.to_owned();
-    }
-    let introduction = Some(introduction).filter(|words| is_longer(words, INTRODUCTION) || Act::of(words) == Act::Complaint);
-    let clauses =
-        earlier.split(STOPS).chain(introduction).chain(text[start..].trim_start_matches(is_part).split(STOPS)).map(str::trim);
-    let is_about_something = |clause: &&str| has_subject(clause) && Formula::of(clause).is_none();
-    clauses.filter(is_about_something).collect::<Vec<_>>().join(", ")
-}
-
 /// A code in the text that the request leaves out, and that is as long as the one it uses.
 fn other_code(tool: &ToolInfo, request: &ToolRequest, text: &str) -> Option<String> {
     let argument = tool.arguments.iter().find(|one| one.is_code)?;
@@ -362,32 +326,4 @@ fn other_code(tool: &ToolInfo, request: &ToolRequest, text: &str) -> Option<Stri
         .filter(|word| word.contains(|sign: char| sign.is_ascii_digit()))
         .filter_map(|word| (argument.read)(word)?.as_str().map(str::to_owned))
         .find(|code| code.len() == used.len() && !is_used(code))
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn only_an_introduction_and_courtesies_go_with_a_code() {
-        for plain in [
-            "A1001",
-            "Sure, it's a1001",
-            "#A1001, thanks!",
-            "A1001 please",
-            "单号：A1001 麻烦了",
-            "应该是A1001吧",
-            "我的订单号是A1001",
-        ] {
-            assert_eq!(super::beside_code(plain, "A1001"), "", "{plain}");
-        }
-        for more in [
-            "A1001 please cancel it",
-            "A1001 except the kettle",
-            "A1001 只退一件",
-            "A1001 退10元",
-            "don't refund A1001",
-            "别退A1001",
-        ] {
-            assert_ne!(super::beside_code(more, "A1001"), "", "{more}");
-        }
-    }
 }

@@ -2,8 +2,8 @@
 //!
 //! The order is: danger and a wish for a person, a write's confirmation, the open question, small talk, a form's start, a look-up.
 
+use super::clauses::is_question;
 use super::status::{Status, TurnKind};
-use super::tools::is_question;
 use super::{Asked, Content, Deed, Message, Talk, Wants, without_label};
 use crate::answering::FaqAnswer;
 use crate::choices::{Choices, Chosen, escape_markdown};

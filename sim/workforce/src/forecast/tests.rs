@@ -218,6 +218,23 @@ fn a_new_forecast_keeps_the_overrides_that_still_apply() {
     revise(&cx, make("2026-03-12")["summary"]["id"].as_str().unwrap(), json!([growth, fixed])).unwrap();
     make("2026-03-09");
     assert_eq!(make("2026-03-12")["days"][5]["sum"]["offered"], 100.0, "they keep their order");
+    revise(&cx, make("2026-03-12")["summary"]["id"].as_str().unwrap(), json!([fixed, growth])).unwrap();
+    assert_eq!(make("2026-03-12")["days"][5]["sum"]["offered"], 150.0, "the newest order holds");
+}
+
+#[test]
+fn a_number_of_contacts_for_all_queues_is_not_given_to_one_of_them() {
+    let cx = context();
+    let rows = |day, hour| format!("sales,{day} {hour:02}:00,10,180\nbilling,{day} {hour:02}:00,10,180");
+    let data = upload(&cx, &history("queue,start,offered,aht", 28, rows))["summary"]["id"].take();
+    let make = |queues: &[&str]| {
+        made(&cx, "POST", "forecasts", json!({ "data": data, "first": "2026-03-02", "days": 7, "queues": queues })).unwrap()
+    };
+    let fixed = json!({ "first": "2026-03-03", "last": "2026-03-03", "contacts": 900 });
+    revise(&cx, make(&[])["summary"]["id"].as_str().unwrap(), json!([fixed])).unwrap();
+    let sales = make(&["sales"]);
+    assert_eq!(sales["total"]["offered"], 7.0 * 20.0);
+    assert!(sales["notes"].to_string().contains("left out: 2026-03-03"), "{}", sales["notes"]);
 }
 
 #[test]

@@ -221,20 +221,21 @@ pub(super) fn inherited(cx: &Context, base: &mut Base) -> Result<Vec<Override>> 
     let has_queue = |name: &String| base.volumes.iter().any(|queue| queue.name == *name);
     let is_within = |one: &&Override| one.first <= last && base.first <= one.last && one.queue.as_ref().is_none_or(has_queue);
     let versions = newest_first::<Version>(cx)?;
-    let mut wanted = Vec::new();
-    for (place, version) in versions.iter().enumerate().rev() {
-        let is_latest = |one: &&Override| !versions[..place].iter().any(|newer| newer.value.summary.covers(one));
-        wanted.extend(version.value.overrides.iter().filter(is_within).filter(is_latest));
+    let mut wanted: Vec<(&Override, &Summary)> = Vec::new();
+    for Version { summary, overrides, .. } in versions.iter().rev().map(|version| &version.value) {
+        let earlier = std::mem::replace(&mut wanted, overrides.iter().filter(is_within).map(|one| (one, summary)).collect());
+        // Their order matters. One that this version could not hold stays behind those that it followed.
+        for (at, kept) in earlier.iter().enumerate().filter(|(_, (one, _))| !summary.covers(one)) {
+            let followed = wanted.iter().rposition(|(one, _)| earlier[..at].iter().any(|(before, _)| before == one));
+            wanted.insert(followed.map_or(0, |place| place + 1), *kept);
+        }
     }
-    // Their order matters, and is that in which they were first entered.
-    wanted.sort_by_cached_key(|one| {
-        versions.iter().rev().flat_map(|version| &version.value.overrides).position(|other| other == *one)
-    });
     let mut kept = Vec::new();
     let mut lost = Vec::new();
-    for one in wanted {
-        // A number of contacts is that of all its days together.
-        let is_whole = one.contacts.is_none() || base.first <= one.first && one.last <= last;
+    for (one, source) in wanted {
+        // A number of contacts is that of all its days and queues together.
+        let has_queues = one.queue.is_some() || source.queues.len() == base.volumes.len() && source.queues.iter().all(has_queue);
+        let is_whole = one.contacts.is_none() || has_queues && base.first <= one.first && one.last <= last;
         kept.push(one.clone());
         if !is_whole || applied(&base.volumes, base.first, &kept).is_err() {
             kept.pop();
@@ -251,8 +252,8 @@ pub(super) fn inherited(cx: &Context, base: &mut Base) -> Result<Vec<Override>> 
     if !lost.is_empty() {
         let lost = lost.join(", ");
         let note = text!(
-            "These earlier overrides were left out: {lost}. A number of contacts applies only if the forecast has all its days. Enter them again.",
-            "以下此前的人工调整未予沿用：{lost}。设定的来量只在预测涵盖其全部日期时适用。请重新输入。"
+            "These earlier overrides were left out: {lost}. A number of contacts applies only if the forecast has all its days and the same queues. Enter them again.",
+            "以下此前的人工调整未予沿用：{lost}。设定的来量只在预测涵盖其全部日期且技能组相同时适用。请重新输入。"
         );
         base.notes.insert(0, note);
     }
