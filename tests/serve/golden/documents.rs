@@ -40,8 +40,8 @@ const CONTACTS: &str = "/v1/tenants/1/contacts";
 const DAY_MS: u64 = 86_400_000;
 /// The kinds of document that the recording must have.
 const KINDS: [u128; 15] = [1, 4, 6, 7, 20, 21, 22, 40, 41, 42, 45, 46, 47, 50, 51];
-/// What must read as it did.
-const PATHS: [&str; 13] = [
+/// What must read as it did, besides the tasks.
+const PATHS: [&str; 8] = [
     "tenants",
     "tenants/3/deletion",
     "users",
@@ -50,11 +50,6 @@ const PATHS: [&str; 13] = [
     "~/customers",
     "~/customers?email=old@example.com",
     "~/customers?blocked=true",
-    "~/contacts/1",
-    "~/contacts/2",
-    "~/contacts/3",
-    "~/contacts/4",
-    "~/history/1",
 ];
 
 fn admin(node: &Node, method: &str, path: &str, body: Value) -> Value {
@@ -125,6 +120,12 @@ async fn make_tasks(site: &Deployment) {
     }
 }
 
+/// The ids of the four tasks, and then of the provider's contact. A restore skips some ids.
+async fn open_contacts(site: &Deployment) -> [String; 5] {
+    let page = site.until(0, CONTACTS, |page| page["contacts"].as_array().is_some_and(|all| all.len() == 5)).await;
+    std::array::from_fn(|at| text(&page["contacts"][at]["contact"]))
+}
+
 /// They may change with a release.
 fn without_etags(value: Value) -> Value {
     match value {
@@ -164,14 +165,16 @@ async fn record(archive: &Path) {
     let node = &site.nodes[0];
     make_tasks(&site).await;
     assert_eq!(callback(node, "letters", PROVIDER_KEY, "first"), 200);
-    site.until(0, "/v1/tenants/1/contacts/5", |_| true).await;
+    let [tasks @ .., _] = open_contacts(&site).await;
     site.until(0, "/v1/tenants/1/history", |page| page["current"] == true).await;
     let desk = admin(node, "POST", "~/seats/1/token", json!({ "life_s": 12 * 3_600 }))["token"].take();
     // The node is killed before it has taken these out of the roster.
     for path in ["channel/letters", "inbox/closed", "ai/former"] {
         admin(node, "DELETE", &format!("~/resources/{path}"), Value::Null);
     }
-    let responses = Map::from_iter(PATHS.map(|path| (path.to_owned(), without_etags(get(node, ADMIN_TOKEN, path)))));
+    let of_tasks = tasks.iter().map(|id| format!("~/contacts/{id}")).chain([format!("~/history/{}", tasks[0])]);
+    let paths = PATHS.map(String::from).into_iter().chain(of_tasks);
+    let responses: Map<_, _> = paths.map(|path| (path.clone(), without_etags(get(node, ADMIN_TOKEN, &path)))).collect();
     write(&site, "recorded.json", &json!({ "responses": responses, "desk": desk, "first_code": first_code }).to_string());
     pack(site, archive);
 }
@@ -188,9 +191,10 @@ fn kinds_of_documents(site: &Deployment) -> BTreeSet<u128> {
 
 async fn resources_are_in_force(site: &Deployment) {
     let node = &site.nodes[0];
+    let [.., of_provider] = open_contacts(site).await;
     assert_eq!([PROVIDER_KEY, "wrong"].map(|key| callback(node, "parcels", key, "second")), [200, 401]);
     // Deleted resources leave the roster, the last one when its contact has ended.
-    site.write("POST", &format!("{CONTACTS}/5/cancel"), json!({ "reason": "over" })).await;
+    site.write("POST", &format!("{CONTACTS}/{of_provider}/cancel"), json!({ "reason": "over" })).await;
     let count = |page: &Value, key: &str| page[key].as_array().map(Vec::len);
     site.until(0, "/v1/tenants/1/accounts", |page| count(page, "accounts") == Some(2)).await;
     site.until(0, "/v1/tenants/1/agents", |page| count(page, "agents") == Some(2)).await;
