@@ -233,9 +233,13 @@ pub fn miri() -> Result<()> {
 }
 
 pub fn model_server(nextest: Command) -> Result<()> {
-    if !on_path("llama-server") {
-        return checks::skip("no llama-server on the path (conda-forge's llama.cpp has one)");
-    }
+    let server = if on_path("llama-server") {
+        "llama-server".into()
+    } else if on_path("micromamba") {
+        tools::conda("llama", "llama.cpp=9222=cpu*")?.join("llama-server")
+    } else {
+        return checks::skip("neither llama-server nor micromamba is installed");
+    };
     let python = tools::venv("gguf", "gguf==0.19.0 huggingface_hub==2.8.0")?.join("python");
-    script("with-model-server").arg(python).arg(nextest.get_program()).args(nextest.get_args()).run()
+    script("with-model-server").arg(server).arg(python).arg(nextest.get_program()).args(nextest.get_args()).run()
 }
