@@ -72,7 +72,7 @@ pub(crate) fn smaller_counts(part: &Part) -> &'static [(&'static str, &'static s
         "shuttle-deep" => &[("TIDEGATE_SCALE", "10")],
         "seeds-transport" => &[("TIDEGATE_SEEDS", "0..500")],
         "seeds-store" => &[("TIDEGATE_CUSTOMERS", "2000000")],
-        "seeds-node" => &[("TIDEGATE_CUSTOMERS", "2000000"), ("TIDEGATE_SURGE_S", "20")],
+        "seeds-node" => &[("TIDEGATE_CUSTOMERS", "2000000"), ("TIDEGATE_DIRECTORY_SIZE", "100000"), ("TIDEGATE_SURGE_S", "20")],
         "operations-deep" => &[("TIDEGATE_PAIRS", "16")],
         "stale-leader" => &[("TIDEGATE_ROUNDS", "20")],
         "contract-deep" => &[("TIDEGATE_CONTRACT_EXAMPLES", "25")],

@@ -50,10 +50,12 @@ mod nightly {
         node
     }
 
+    /// `TIDEGATE_DIRECTORY_SIZE` replaces the million.
     #[test]
     fn a_tenant_holds_a_million_customers_and_ten_million_entries() {
         let is_full = std::env::var("TIDEGATE_NIGHTLY").is_ok_and(|on| on == "1");
-        let customers = if is_full { 1_000_000 } else { 50_000 };
+        let usual = if is_full { 1_000_000 } else { 50_000 };
+        let customers = std::env::var("TIDEGATE_DIRECTORY_SIZE").map_or(usual, |count| count.parse().expect("a number"));
         let site = site_with(LINE);
         let node = site.start();
         create(&node, 0..customers / 10);
