@@ -21,6 +21,6 @@ pub use browser::{AWAKE, Browser, PATIENCE};
 #[cfg(feature = "browser")]
 pub use cutter::{Cutter, Way};
 #[cfg(feature = "browser")]
-pub use node::{CONFIG, Node, binary, patient};
+pub use node::{CONFIG, Node, binary, binary_with_clock, patient};
 #[cfg(feature = "browser")]
 pub use site::Site;

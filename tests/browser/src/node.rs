@@ -86,13 +86,8 @@ impl Node {
     /// Kills a node of [`Self::with`], and starts it at the same address with its clock so many hours ahead.
     pub async fn restart_later(mut self, hours: u32) -> Self {
         self.child.kill().await.expect("killed");
-        let [library, shift, file] = ["clock.so", "shift", "tidegate.toml"].map(|name| self.dir.path().join(name));
-        let source = concat!(env!("CARGO_MANIFEST_DIR"), "/../serve/golden/clock.c");
-        let built = Command::new("cc").args(["-shared", "-fPIC", source, "-o"]).arg(&library).status().await;
-        assert!(built.expect("a C compiler").success());
-        std::fs::write(&shift, (hours * 3_600).to_string()).expect("written");
-        let mut command = Command::new(binary());
-        command.env("LD_PRELOAD", library).env("CLOCK_SHIFT_FILE", shift);
+        let command = binary_with_clock(self.dir.path(), i64::from(hours) * 3_600).await;
+        let file = self.dir.path().join("tidegate.toml");
         let listen = self.address().to_owned();
         Self::spawn(command, "serve", self.dir, &listen, &["-c", &file.display().to_string()]).await
     }
@@ -197,4 +192,15 @@ impl Node {
         let body = answer.split_once("\r\n\r\n").map_or("", |(_, body)| body);
         serde_json::from_str(body).unwrap_or_else(|error| panic!("{path}: {error}: {answer}"))
     }
+}
+
+/// The binary under test, with its wall clock `shift_s` seconds ahead. The library for that is built in `dir`.
+pub async fn binary_with_clock(dir: &std::path::Path, shift_s: i64) -> Command {
+    let library = dir.join("clock.so");
+    let source = concat!(env!("CARGO_MANIFEST_DIR"), "/../serve/golden/clock.c");
+    let built = Command::new("cc").args(["-shared", "-fPIC", source, "-o"]).arg(&library).status().await;
+    assert!(built.expect("a C compiler").success());
+    let mut command = Command::new(binary());
+    command.env("LD_PRELOAD", library).env("CLOCK_SHIFT_S", shift_s.to_string());
+    command
 }

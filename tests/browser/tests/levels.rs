@@ -2,12 +2,19 @@
 
 use crate::readme::demo;
 use crate::support::AWAKE;
-use tidegate_browser::Browser;
+use std::time::UNIX_EPOCH;
+use tidegate_browser::{Browser, binary_with_clock};
+
+/// Noon in UTC on a Friday. The shop's past depends on the date, and on some dates no agent gets a level for orders.
+const START_S: i64 = 1_799_409_600;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn levels_are_proposed_approved_explained_and_undone() {
     let dir = tempfile::tempdir().expect("a directory");
-    let (_demo, address) = demo("en", dir.path()).await;
+    let now_s = UNIX_EPOCH.elapsed().expect("a time after 1970").as_secs().cast_signed();
+    let mut command = binary_with_clock(dir.path(), START_S - now_s).await;
+    command.env("TZ", "UTC");
+    let (_demo, address) = demo(command, "en", dir.path()).await;
     let browser = Browser::start(1440, 900, AWAKE).await;
     let shows = |selector: &str, text: &str| format!("document.querySelector('{selector}')?.textContent.includes('{text}')");
     browser.go(&address).await;

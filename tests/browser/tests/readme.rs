@@ -8,8 +8,7 @@ use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::{Child, Command};
 
 /// Starts the demo shop, and returns it with the address of its console.
-pub(crate) async fn demo(lang: &str, dir: &Path) -> (Child, String) {
-    let mut command = Command::new(binary());
+pub(crate) async fn demo(mut command: Command, lang: &str, dir: &Path) -> (Child, String) {
     // Without a search path the demo opens no browser of its own.
     command.args(["demo", "--open", "--lang", lang]).env("PATH", "").env("TMPDIR", dir).current_dir(dir);
     let mut demo = command.stdout(Stdio::null()).stderr(Stdio::piped()).kill_on_drop(true).spawn().expect("the binary runs");
@@ -26,7 +25,7 @@ pub(crate) async fn demo(lang: &str, dir: &Path) -> (Child, String) {
 
 async fn tour(lang: &str, [human, today, reply]: [&str; 3]) {
     let dir = tempfile::tempdir().expect("a directory");
-    let (_demo, address) = demo(lang, dir.path()).await;
+    let (_demo, address) = demo(Command::new(binary()), lang, dir.path()).await;
     let browser = Browser::start(1440, 900, AWAKE).await;
     let shows = |selector: &str, text: &str| format!("document.querySelector('{selector}')?.textContent.includes('{text}')");
     browser.go(&address).await;
