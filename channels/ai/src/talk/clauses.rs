@@ -53,7 +53,7 @@ pub(super) fn beside_request(text: &str) -> Vec<&str> {
                 Some(rest).filter(|rest| is_longer(rest, ANSWER) && !asks(rest) && !rest.starts_with('的'))
             }
             Some(_) => Some(clause).filter(|clause| !beside_code(clause, first_code(clause)).is_empty()),
-            None => Some(clause).filter(|_| at != request),
+            None => (at != request).then_some(clause),
         }
     });
     let is_denial = |clause: &str| DENIALS.iter().any(|denial| clause.to_lowercase().contains(denial));
