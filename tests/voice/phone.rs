@@ -192,8 +192,14 @@ impl Phone {
         self.is_hung_up_on();
     }
 
-    /// RFC 4733 events without the marker bit: two packets while the key is held, and three for its end.
+    /// The answer can overtake the set-up of the node's audio. A real key is held for longer than that, but ours is sent at once.
     pub fn presses(&self, keys: &str) {
+        until("audio from the node", || (!self.samples().is_empty()).then_some(()));
+        self.sends_keys(keys);
+    }
+
+    /// RFC 4733 events without the marker bit: two packets while the key is held, and three for its end.
+    pub fn sends_keys(&self, keys: &str) {
         let mut wire = self.audio.wire();
         for event in keys.chars().filter_map(|key| "0123456789*#".find(key)) {
             wire.timestamp += 160;

@@ -79,7 +79,7 @@ fn audio_follows_a_re_invite_to_another_port_and_law_and_ignores_a_third_address
     agent.hears(&[COLLEAGUE]);
     let (stranger, before) = (Phone::new(SUPERVISOR), agent.samples().len());
     stranger.audio.send_to(&answer.0);
-    stranger.presses("5");
+    stranger.sends_keys("5");
     let left = old.samples().len();
     until("50 packets of the stranger", || (stranger.audio.wire().sequence > 50).then_some(()));
     agent.hears(&[COLLEAGUE]);
