@@ -151,6 +151,8 @@ pub const PARTS: &[Part] = &[
     part("tests", Quick, Tests, 4, "the planner's commands, libraries against their peers, the replica simulation, repository rules", Nextest(filters::in_process, |mut nextest| nextest.run())),
     part("fuzz", Commit, Tests, 1, "each fuzz target on its corpus and 500 mutations", Nextest(|| FUZZ.into(), |mut nextest| nextest.run())),
     part("nodes", Commit, Tests, 6, "single nodes on the real clock, with real mail, SIP and database peers", Nextest(|| NODES.into(), suites::nodes)),
+    // Its load would starve the last tests of `nodes`, which need the machine to themselves.
+    part("operations", Commit, Tests, 2, "a few pairs of operating procedures, such as a move and a restore, on real nodes under load", Work::Tests(operations::gate)),
     part("cluster", Commit, Tests, 3, "clusters of real processes under faults", Nextest(|| CLUSTER.into(), suites::heavy_nodes)),
     part("browser", Commit, Tests, 4, "the pages in Chromium and Firefox against a real node", Nextest(|| BROWSER.into(), suites::heavy_nodes)),
     // The day's storm needs a whole core, and the demo judges delays. So no other tests run beside it.
@@ -160,7 +162,6 @@ pub const PARTS: &[Part] = &[
     part("helm", Commit, Waiting, 1, "the Helm chart is valid, and what it renders runs three nodes on loopback", Check(packages::helm)),
     part("python", Commit, Waiting, 1, "the Python package: frames, Ctrl-C, a local Dask cluster", Work::Tests(python::in_place)),
     part("guides", Commit, Waiting, 5, "the commands and configuration that the guides show", Work::Tests(guides::quick)),
-    part("operations", Commit, Waiting, 2, "a few pairs of operating procedures, such as a move and a restore, on real nodes under load", Work::Tests(operations::gate)),
     part("doctests", Quick, Compiler, 1, "examples in the documentation of the test rig", Work::Tests(suites::other_doctests)),
     part("pages", Quick, Compiler, 2, "the TypeScript application: types, lints, unit tests; the committed bundle is current", Check(pages::run)),
     part("clippy", Quick, Compiler, 3, "Rust lints; the released Rust API still compiles", Check(checks::clippy)),
