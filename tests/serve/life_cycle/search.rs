@@ -108,7 +108,7 @@ impl Scene {
         match stream.status {
             503 => None,
             410 => Some(String::new()),
-            _ => Some(stream.rest()).filter(|export| export.contains(r#""type":"end""#)),
+            _ => Some(stream.download()).filter(|export| export.contains(r#""type":"end""#)),
         }
     }
 

@@ -225,7 +225,7 @@ impl Scene {
 
     /// All that the API says of the tenant, in lower case; none while the history is behind.
     fn responses(&self) -> Option<String> {
-        let export = Some(Stream::open(self.node(), ADMIN, "tenants/1/export")).filter(|stream| stream.status == 200)?.rest();
+        let export = Some(Stream::open(self.node(), ADMIN, "tenants/1/export")).filter(|stream| stream.status == 200)?.download();
         let lists = [
             "~/history?max=200",
             "~/customers?scope=all&max=200",

@@ -139,7 +139,8 @@ async fn whoever_has_written_is_listed_once_and_named_in_the_export() {
     assert_eq!(listed("&scope=all&q=own-id"), ["own-id-55"]);
 
     let export =
-        eventually("an export", || Some(Stream::open(&node, Site::ADMIN, "tenants/1/export")).filter(|it| it.status == 200)).rest();
+        eventually("an export", || Some(Stream::open(&node, Site::ADMIN, "tenants/1/export")).filter(|it| it.status == 200))
+            .download();
     let lines = export.lines().filter(|line| line.starts_with('{')).map(|line| serde_json::from_str::<Value>(line).expect("JSON"));
     let named: Vec<Value> = lines.filter(|line| line["type"] == "conversation").map(|mut line| line["customer"].take()).collect();
     let count =

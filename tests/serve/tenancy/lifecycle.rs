@@ -85,7 +85,7 @@ pub(crate) fn await_deleted(node: &Node, admin: &str, id: u32) {
 /// A tenant's export, once the history has caught up.
 pub(crate) fn export(node: &Node, id: u32) -> String {
     let open = || Stream::open(node, ADMIN, &format!("tenants/{id}/export"));
-    let response = until("an export", || Some(open()).filter(|stream| stream.status != 503)).rest();
+    let response = until("an export", || Some(open()).filter(|stream| stream.status != 503)).download();
     response.split_once("\n\n").expect("headers and a body").1.to_owned()
 }
 

@@ -42,7 +42,14 @@ impl Stream {
         data.filter(|event| event["type"].is_string()).take(count).collect()
     }
 
-    /// Everything that it sends until the node ends it.
+    /// A whole download. Unlike an event stream it has no heartbeat, so the timeout of each read notices a hang.
+    #[track_caller]
+    pub fn download(self) -> String {
+        assert_eq!(self.status, 200);
+        self.lines.lines().map(|line| line.expect("the download ends")).collect::<Vec<_>>().join("\n")
+    }
+
+    /// Everything that an event stream sends until the node ends it.
     #[track_caller]
     pub fn rest(self) -> String {
         assert_eq!(self.status, 200);
