@@ -7,9 +7,10 @@ use anyhow::Result;
 use crate::process::{Run, command, env_or};
 use crate::{checks, long_tier, python, releases, system, tools};
 
-/// Each is two procedures and a seed. Together they have every procedure.
-const GATE_PAIRS: &str =
-    "grow,restore,1 move,restore,9 back-up,restore,427 move,lose-database,1 rebuild,erase,11 rotate,lose-node,1 upgrade,back-up,1";
+/// Each is two procedures and a seed.
+const GATE_PAIRS: &str = "grow,restore,1 move,lose-database,1 rebuild,erase,11";
+/// The long tier plays these whatever its sample. With those of the gate, they have every procedure.
+const LONG_PAIRS: &str = "move,restore,9 back-up,restore,427 rotate,lose-node,1 upgrade,back-up,1";
 
 /// The tests of the driver's checks, and a few pairs.
 pub(crate) fn gate() -> Result<()> {
@@ -18,8 +19,9 @@ pub(crate) fn gate() -> Result<()> {
     driver(&format!("--jobs 2 {GATE_PAIRS}"))?.run()
 }
 
-/// As many pairs as `TIDEGATE_PAIRS` says, or all, with a fresh seed.
+/// The fixed pairs, then as many as `TIDEGATE_PAIRS` says, or all, with a fresh seed.
 pub(crate) fn deep() -> Result<()> {
+    driver(&format!("--jobs 2 {LONG_PAIRS}"))?.run()?;
     let (_, seed) = long_tier::fresh_seed("TIDEGATE_SEED");
     let mut driver = driver(&format!("--seed {seed} --sample {}", env_or("TIDEGATE_PAIRS", "100")))?;
     driver.env("TIDEGATE_OLD_RELEASE", releases::previous()?).run()

@@ -194,7 +194,12 @@ pub fn loom(is_long: bool) -> Result<()> {
         models(&["loom", "crossbeam_loom"], "-p tidegate-matcher loom_view_crossbeam::", full_count).run()?;
     }
     let preemptions = env_or("LOOM_MAX_PREEMPTIONS", if full_count { "3" } else { "2" });
-    models(&["loom"], "-p tidegate-matcher loom_", full_count).env("LOOM_MAX_PREEMPTIONS", preemptions).run()
+    let mut test = models(&["loom"], "-p tidegate-matcher loom_", full_count);
+    if !is_long {
+        // This test of a model takes as long as all the models together.
+        test.args(["--", "--skip", "loom_replicated::planted_bugs_are_caught"]);
+    }
+    test.env("LOOM_MAX_PREEMPTIONS", preemptions).run()
 }
 
 pub fn shuttle() -> Result<()> {
