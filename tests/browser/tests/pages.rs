@@ -64,7 +64,7 @@ async fn a_customer_is_served_by_an_agent_in_another_window() {
     chat(&browser, node.base()).await;
     browser.keys("#field", &format!("Hello, my parcel SF-1042 has not come.{ENTER}")).await;
     browser.until("document.querySelector('main').dataset.stage === 'waiting'").await;
-    browser.until("document.querySelector('.standing')").await;
+    browser.until(&says(".nobody", "We have your message")).await;
     pictures(&browser, "chat-waiting").await;
 
     let agent = browser.another(false).await;
