@@ -24,6 +24,8 @@ const LOOK: Duration = Duration::from_millis(250);
 const WELL: u32 = 8;
 /// How long a leader is given before it is asked again to yield.
 const YIELDS: Duration = Duration::from_secs(1);
+/// How many transfers of leadership a move has time for. Under load, one can fail or use up its time.
+const TRANSFERS: u32 = 3;
 
 /// A cell that has tenants, as this node sees it.
 #[derive(Clone, Copy, Debug)]
@@ -96,7 +98,7 @@ pub async fn keep_snapshots_young(all: Vec<Cluster>, round: u64) {
 impl Cluster {
     /// Has this node lead the cell, and keep it when leads are spread. False when that did not come to pass within seconds.
     pub async fn take_lead(&self) -> bool {
-        let until = Instant::now() + HAND_OVER;
+        let until = Instant::now() + self.at_distance(HAND_OVER) * TRANSFERS;
         while self.reign().is_none() && Instant::now() < until && !self.is_leaving() {
             let status = self.inner.group.status();
             if let Some(leader) = self.leader_elsewhere().filter(|_| self.is_ready()) {
