@@ -139,7 +139,7 @@ pub mod internal {
     pub use tidegate_store::internal::{Opened, open_record, record_key, seal_in_conversation, seal_record};
     pub use tidegate_store::internal::{damaged_key_files, is_record_key, know_absent_tenants, know_deleted_tenants};
     pub use tidegate_store::internal::{delete_object, objects_to_delete, offload_blob};
-    pub use tidegate_store::internal::{document_kind, document_name, documents_of_kinds};
+    pub use tidegate_store::internal::{document_kind, document_name, documents_of_kinds, inspect_documents};
     pub use tidegate_store::internal::{set_file_quota, set_tokens_max};
 
     /// The record store.

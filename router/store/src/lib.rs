@@ -43,6 +43,11 @@ pub mod internal {
         pub use crate::records::*;
     }
 
+    /// Reads the documents of an existing directory without changing its files, for a diagnosis. Blocking.
+    pub fn inspect_documents(path: &std::path::Path, now_ms: fn() -> u64) -> std::io::Result<crate::documents::Documents> {
+        crate::documents::Documents::inspect(path, now_ms)
+    }
+
     /// The kind of a document's object.
     pub fn document_kind(name: &crate::replicated::Name) -> u8 {
         crate::documents::kind_of(name)

@@ -96,6 +96,11 @@ impl Documents {
         Ok(Self { ordered: Ordered::open(path, Arc::clone(&objects))?, objects, now_ms, writing: Mutex::new(()) })
     }
 
+    pub(crate) fn inspect(path: &Path, now_ms: fn() -> u64) -> io::Result<Self> {
+        let objects = Arc::new(ObjectFiles::open(path)?);
+        Ok(Self { ordered: Ordered::inspect(path, Arc::clone(&objects))?, objects, now_ms, writing: Mutex::new(()) })
+    }
+
     /// What a cluster replicates.
     pub fn shelf(&self) -> Arc<dyn Shelf> {
         self.objects.clone()

@@ -78,16 +78,32 @@ pub struct Ordered {
 }
 
 impl Ordered {
-    pub(super) fn open(dir: &Path, objects: Arc<ObjectFiles>) -> io::Result<Self> {
-        let ordered = Self {
+    fn new(dir: &Path, objects: Arc<ObjectFiles>) -> Self {
+        Self {
             dir: dir.to_owned(),
             objects,
             db: OnceLock::new(),
             writes: Mutex::default(),
             watchers: Arc::default(),
             turns: Default::default(),
-        };
+        }
+    }
+
+    pub(super) fn open(dir: &Path, objects: Arc<ObjectFiles>) -> io::Result<Self> {
+        let ordered = Self::new(dir, objects);
         if dir.join(RECORD_FILE).try_exists()? && ordered.freeze()?.is_imported() {
+            ordered.objects.give_up(is_ordered, false)?;
+        }
+        Ok(ordered)
+    }
+
+    /// Leaves the record store's files as they are.
+    pub(super) fn inspect(dir: &Path, objects: Arc<ObjectFiles>) -> io::Result<Self> {
+        let (ordered, path) = (Self::new(dir, objects), dir.join(RECORD_FILE));
+        if path.try_exists()?
+            && let Some(db) = RecordDb::inspect(&path)?
+            && ordered.db.get_or_init(|| db).is_imported()
+        {
             ordered.objects.give_up(is_ordered, false)?;
         }
         Ok(ordered)

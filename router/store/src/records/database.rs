@@ -3,8 +3,9 @@
 use super::watermark::Watermark;
 use super::{NO_TENANT, OWN, RECORD_FILE, Row};
 use parking_lot::{Mutex, RwLock};
-use rusqlite::{Connection, OptionalExtension, Params, params};
+use rusqlite::{Connection, OpenFlags, OptionalExtension, Params, params};
 use std::collections::BTreeMap;
+use std::fmt::Write;
 use std::io;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
@@ -36,6 +37,8 @@ pub(super) type Tally = BTreeMap<(TenantId, u8), u64>;
 /// It is called with the tenant and kind of what has changed.
 pub(crate) type Watcher = Arc<dyn Fn(TenantId, u8) + Send + Sync>;
 
+type Connect = fn(&Path) -> rusqlite::Result<Connection>;
+
 /// The revision and key of the last row that was read, by kind.
 pub type Cursor = BTreeMap<u8, (u64, Vec<u8>)>;
 
@@ -53,6 +56,7 @@ pub struct Position {
 /// A node's records. Every method may block.
 pub struct RecordDb {
     pub(super) path: PathBuf,
+    connect: Connect,
     pub(super) writer: Mutex<Connection>,
     readers: Mutex<Vec<Connection>>,
     /// Every input is checked against it, so it is read as the documents are: past a waiting writer.
@@ -112,10 +116,35 @@ pub(super) fn revision_in(db: &Connection) -> rusqlite::Result<u64> {
 }
 
 pub(super) fn connect(path: &Path) -> rusqlite::Result<Connection> {
-    let db = Connection::open_with_flags(path, rusqlite::OpenFlags::default().difference(rusqlite::OpenFlags::SQLITE_OPEN_CREATE))?;
+    let db = Connection::open_with_flags(path, OpenFlags::default().difference(OpenFlags::SQLITE_OPEN_CREATE))?;
     db.busy_timeout(BUSY_WAIT)?;
     db.set_prepared_statement_cache_capacity(32);
     Ok(db)
+}
+
+/// An ordinary connection, even one that only reads, creates or rewrites the files beside the database.
+fn connect_read_only(path: &Path) -> rusqlite::Result<Connection> {
+    let mut uri = String::from("file:");
+    for byte in path.as_os_str().as_encoded_bytes() {
+        let _infallible = write!(uri, "%{byte:02x}");
+    }
+    uri += match ["sqlite-wal", "sqlite-shm"].map(|extension| path.with_extension(extension).exists()) {
+        [false, _] => "?immutable=1",
+        [true, true] => "?readonly_shm=1",
+        // The write-ahead log cannot be read without its index, which holds no data of its own.
+        [true, false] => "?mode=ro",
+    };
+    let db = Connection::open_with_flags(uri, OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_URI)?;
+    db.busy_timeout(BUSY_WAIT)?;
+    Ok(db)
+}
+
+fn known_format(db: &Connection, path: &Path) -> io::Result<u32> {
+    let format: u32 = db.pragma_query_value(None, "user_version", |row| row.get(0)).map_err(failed)?;
+    if format > FORMAT {
+        return Err(io::Error::other(format!("{} was written by a newer release of Tidegate", path.display())));
+    }
+    Ok(format)
 }
 
 impl RecordDb {
@@ -130,10 +159,7 @@ impl RecordDb {
         let watermark = Watermark::open(path)?;
         let written = watermark.read();
         let writer = connect(path).map_err(failed)?;
-        let format: u32 = writer.pragma_query_value(None, "user_version", |row| row.get(0)).map_err(failed)?;
-        if format > FORMAT {
-            return Err(io::Error::other(format!("{} was written by a newer release of Tidegate", path.display())));
-        }
+        let format = known_format(&writer, path)?;
         // A batch is durable before it is acknowledged or its log goes, and what is removed is overwritten.
         let settings =
             "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA secure_delete = ON; PRAGMA temp_store = MEMORY;
@@ -142,8 +168,31 @@ impl RecordDb {
         if format < FORMAT {
             writer.execute_batch(&format!("BEGIN; {SCHEMA} PRAGMA user_version = {FORMAT}; COMMIT;")).map_err(failed)?;
         }
+        Self::load(path, connect, writer, changed, watermark, written)
+    }
+
+    /// Opens the file without changing it; every write fails. None if it has no tables yet.
+    pub(crate) fn inspect(path: &Path) -> io::Result<Option<Self>> {
+        let watermark = Watermark::inspect(path);
+        let written = watermark.read();
+        let first = connect_read_only(path).map_err(failed)?;
+        if known_format(&first, path)? == 0 {
+            return Ok(None);
+        }
+        Self::load(path, connect_read_only, first, Arc::new(|_, _| {}), watermark, written).map(Some)
+    }
+
+    fn load(
+        path: &Path,
+        connect: Connect,
+        writer: Connection,
+        changed: Watcher,
+        watermark: Watermark,
+        written: u64,
+    ) -> io::Result<Self> {
         let db = Self {
             path: path.to_owned(),
+            connect,
             writer: Mutex::new(writer),
             readers: Mutex::default(),
             tally: RwLock::default(),
@@ -180,7 +229,7 @@ impl RecordDb {
     /// Runs a reading on a connection of its own, so that no reader waits for another or for the writer.
     pub(super) fn read<T>(&self, read: impl FnOnce(&Connection) -> rusqlite::Result<T>) -> io::Result<T> {
         let idle = self.readers.try_lock().and_then(|mut readers| readers.pop());
-        let db = idle.map_or_else(|| connect(&self.path), Ok).map_err(failed)?;
+        let db = idle.map_or_else(|| (self.connect)(&self.path), Ok).map_err(failed)?;
         let result = read(&db).map_err(failed);
         if let Some(mut readers) = self.readers.try_lock().filter(|readers| readers.len() < IDLE_READERS_MAX) {
             readers.push(db);

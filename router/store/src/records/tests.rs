@@ -105,6 +105,27 @@ fn a_removed_record_is_in_no_file_and_its_log_entry_opens_no_more() {
 }
 
 #[test]
+fn an_inspection_reads_everything_and_changes_no_file_after_a_crash_or_a_stop() {
+    let files = |dir: &Path| -> BTreeMap<_, _> {
+        std::fs::read_dir(dir).unwrap().flatten().map(|file| (file.file_name(), std::fs::read(file.path()).unwrap())).collect()
+    };
+    let [stopped, crashed] = [(); 2].map(|()| tempfile::Builder::new().prefix("a b?%#").tempdir().unwrap());
+    let db = open(stopped.path());
+    apply(&db, vec![put("a", "one")]);
+    for (name, bytes) in files(stopped.path()) {
+        std::fs::write(crashed.path().join(name), bytes).unwrap();
+    }
+    drop(db);
+    for dir in [stopped.path(), crashed.path()] {
+        let before = files(dir);
+        let db = RecordDb::inspect(&dir.join(RECORD_FILE)).unwrap().unwrap();
+        assert_eq!(db.get(TENANT, KIND, b"a").unwrap().unwrap().body.unwrap(), b"one");
+        drop(db);
+        assert_eq!(files(dir), before);
+    }
+}
+
+#[test]
 fn an_import_that_would_lose_a_record_keeps_nothing() {
     let dir = tempfile::tempdir().unwrap();
     let db = RecordDb::open(&dir.path().join(RECORD_FILE), Arc::new(|_, _| {})).unwrap();
