@@ -134,7 +134,13 @@ fn connect_read_only(path: &Path) -> rusqlite::Result<Connection> {
         // The write-ahead log cannot be read without its index, which holds no data of its own.
         [true, false] => "?mode=ro",
     };
-    let db = Connection::open_with_flags(uri, OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_URI)?;
+    // The message would name the escaped URI. The caller names the file.
+    let without_uri = |error| match error {
+        rusqlite::Error::SqliteFailure(code, _) => rusqlite::Error::SqliteFailure(code, None),
+        other => other,
+    };
+    let db =
+        Connection::open_with_flags(uri, OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_URI).map_err(without_uri)?;
     db.busy_timeout(BUSY_WAIT)?;
     Ok(db)
 }
