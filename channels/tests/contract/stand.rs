@@ -3,6 +3,7 @@
 use crate::contract::blobs::Memory;
 use crate::contract::support::{ACCOUNT, Reference, TENANT};
 use axum::serve::ListenerExt;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::Value;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -88,6 +89,9 @@ pub async fn stand_files(largest: u64, change: impl FnOnce(&mut Config)) -> Stan
 }
 
 async fn stand_on(port: Reference, blobs: Memory, change: impl FnOnce(&mut Config)) -> Stand {
+    // As a node does. Most shells allow 1,024 open files, and this process holds both ends of every test's connections.
+    let files = getrlimit(Resource::Nofile);
+    setrlimit(Resource::Nofile, Rlimit { current: files.maximum, ..files }).expect("more open files");
     let authority = Arc::new(TokenAuthority::new(ring(1), system_clock()));
     let site_keys = ring(2);
     let inbox = |name: &str, account, verified_only| Inbox {
