@@ -5,6 +5,7 @@
 
 use crate::serve::identity::prove;
 use crate::serve::talk::{desk_items, meet, soon};
+use crate::serve::tenancy::lifecycle::files_below;
 use crate::support::node::{Node, Serve};
 use crate::support::run::tidegate;
 use serde_json::{Value, json};
@@ -15,11 +16,47 @@ use std::path::{Path, PathBuf};
 pub const SAID: [&str; 6] =
     ["kestrel-7341 退款", "plover-9920 马上", "heron-1185.txt", "avocet-5528 附件", "osprey-3307 订单", "curlew-6642.txt"];
 
-fn files(dir: &Path, found: &mut Vec<PathBuf>) {
-    for entry in std::fs::read_dir(dir).expect("a directory") {
-        let path = entry.expect("an entry").path();
-        if path.is_dir() { files(&path, found) } else { found.push(path) }
+/// Reads every file below the directory of a node that may be running, and returns their paths.
+/// A file that is gone before it is read may have been renamed, so the directory is then listed again.
+pub(crate) fn read_each_file(dir: &Path, mut inspect: impl FnMut(&Path, &[u8])) -> BTreeSet<PathBuf> {
+    let mut read = BTreeSet::new();
+    loop {
+        let mut is_complete = true;
+        for path in files_below(dir) {
+            if read.contains(&path) {
+                continue;
+            }
+            match std::fs::read(&path) {
+                Ok(bytes) => {
+                    inspect(&path, &bytes);
+                    read.insert(path);
+                }
+                Err(error) if error.kind() == std::io::ErrorKind::NotFound => is_complete = false,
+                Err(error) => panic!("{}: {error}", path.display()),
+            }
+        }
+        if is_complete {
+            return read;
+        }
     }
+}
+
+#[test]
+fn a_file_that_is_renamed_after_the_listing_is_still_read() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let paths = ["a", "b"].map(|name| dir.path().join(name));
+    for (path, text) in paths.iter().zip(["first", "second"]) {
+        std::fs::write(path, text).expect("written");
+    }
+    let mut contents = BTreeSet::new();
+    read_each_file(dir.path(), |path, bytes| {
+        if contents.is_empty() {
+            let other = paths.iter().find(|other| *other != path).expect("two files");
+            std::fs::rename(other, dir.path().join("c")).expect("renamed");
+        }
+        contents.insert(bytes.to_vec());
+    });
+    assert_eq!(contents, BTreeSet::from([b"first".to_vec(), b"second".to_vec()]));
 }
 
 /// Parts of a file in which something was written: files are full of zeroes before they are used, and no text has one.
@@ -53,19 +90,16 @@ pub(crate) fn lists_of(mut answer: Value) -> Value {
 /// Looks for what was said in every byte of every file of a node.
 #[track_caller]
 pub fn assert_nothing_plain(dir: &Path) {
-    let mut all = Vec::new();
-    files(dir, &mut all);
-    assert!(all.len() > 10, "{all:?}");
     // The first word of each: a part of a text is a text. And an agent's name, which stands in the log as it is: the look can find something.
     let words = SAID.map(|text| text.split([' ', '.']).next().expect("a word"));
     let mut found = BTreeSet::new();
-    for path in &all {
-        let bytes = std::fs::read(path).expect("read");
-        for part in written(&bytes) {
+    let all = read_each_file(dir, |path, bytes| {
+        for part in written(bytes) {
             let holds = |word: &str| part.windows(word.len()).any(|window| window == word.as_bytes());
-            found.extend(words.iter().chain(&["Lin"]).filter(|word| holds(word)).map(|word| (*word, path)));
+            found.extend(words.iter().chain(&["Lin"]).filter(|word| holds(word)).map(|word| (*word, path.to_owned())));
         }
-    }
+    });
+    assert!(all.len() > 10, "{all:?}");
     let words: BTreeSet<_> = found.iter().map(|(word, _)| *word).collect();
     assert_eq!(words, BTreeSet::from(["Lin"]), "{found:?}");
 }

@@ -3,6 +3,7 @@
 use super::{PASSWORD, accept, ask, get, invite, join, ok, sign_in, text};
 use crate::serve::access::{is_closed, is_refused};
 use crate::serve::configured::Site;
+use crate::serve::erased::read_each_file;
 use crate::serve::talk::soon;
 use serde_json::{Value, json};
 use tidegate_channels::client::DeskClient;
@@ -41,9 +42,8 @@ fn the_first_administrator_is_invited_once_and_outlasts_a_restart() {
     let audit = get(&node, &after, "audit?limit=500").to_string();
     assert!(["user.accept_invitation", "user.change_password", "person.sign_out"].iter().all(|action| audit.contains(action)));
     assert!(![PASSWORD, code, "by-mistake"].iter().any(|secret| audit.contains(secret)), "{audit}");
-    let stored = std::fs::read_dir(site.path("data/documents")).expect("documents").flatten();
-    let stored: String =
-        stored.map(|file| String::from_utf8_lossy(&std::fs::read(file.path()).expect("read")).into_owned()).collect();
+    let mut stored = String::new();
+    read_each_file(&site.path("data/documents"), |_, bytes| stored.push_str(&String::from_utf8_lossy(bytes)));
     assert!(stored.contains("$argon2id$") && !stored.contains("another password"));
 }
 

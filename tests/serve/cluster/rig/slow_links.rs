@@ -110,6 +110,7 @@ async fn people_are_served_through_a_rise_in_distance() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_file_passes_a_distant_edge_with_a_larger_window() {
     const SMALL_WINDOW_BYTES: usize = 64 << 10;
+    const FILES_MAX: usize = 5;
     let mut stand = Stand::written(Plan::of(&[1], 2));
     let names = ["s1a", "e1", "e2"];
     let nodes = names.map(|name| stand.address(name).parse().expect("an address"));
@@ -119,12 +120,18 @@ async fn a_file_passes_a_distant_edge_with_a_larger_window() {
     block_in_place(|| stand.start_missing());
     let mut page = stand.customer("e1", 1).await;
     soon("begin", page.begin(&Begin::default())).await;
-    let bytes = b"0123456789".repeat(200_000);
-    let file = soon("an upload", page.upload("a.txt", "text/plain", bytes.clone())).await;
-    soon("a file", page.send_file(&file)).await;
-    assert!(soon("a download", page.download(&file.file)).await == bytes);
-    for (from, to) in [(1, 0), (0, 1)] {
-        let most = relay.most_bytes(from, to);
-        assert!(most > SMALL_WINDOW_BYTES * 3 / 2, "at most {most} bytes were under way from {}", names[from]);
+    // One packet lost while the nodes start ends QUIC's slow start. Its congestion window then takes more than one file to outgrow
+    // the small window, which no number of files would exceed.
+    let most_bytes = || [relay.most_bytes(1, 0), relay.most_bytes(0, 1)];
+    let is_larger = || most_bytes().iter().all(|most| *most > SMALL_WINDOW_BYTES * 3 / 2);
+    for number in 0..FILES_MAX {
+        let bytes = format!("{number}123456789").repeat(200_000).into_bytes();
+        let file = soon("an upload", page.upload("a.txt", "text/plain", bytes.clone())).await;
+        soon("a file", page.send_file(&file)).await;
+        assert!(soon("a download", page.download(&file.file)).await == bytes);
+        if is_larger() {
+            break;
+        }
     }
+    assert!(is_larger(), "at most {:?} bytes were under way from the edge and to it", most_bytes());
 }
