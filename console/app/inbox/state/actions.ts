@@ -4,10 +4,11 @@ import { batch, signal } from "@preact/signals";
 import type { Problem } from "../../api/client";
 import { toast } from "../../ui/feedback";
 import { advises, type Chat, sameId } from "./chat";
+import { connect, linkState } from "./connection";
 import { command, isAsked, refusals, sendFrame } from "./outbox";
 import { closeDialog, dialog, dropIntent, focusOn, intent, isChoosing, isInboxShown, select, selected } from "./screen";
 import { isAssignee } from "./status";
-import { chatOf, chats, claimed, frames, hasClaim, nameOf, offers, phaseChanges } from "./store";
+import { chatOf, chats, claimed, frames, hasClaim, isRestored, nameOf, offers, phaseChanges, presence } from "./store";
 import { t, whyText } from "./text";
 import type { Offer, Unsent } from "./types";
 
@@ -38,14 +39,19 @@ export function decline(offer: Offer, reason: string): void {
   command("decline", { offer: offer.offer, reason });
 }
 
-export function goReady(): void {
+function setPresence(fields: { state: "ready" } | { state: "paused"; reason: string }): void {
   closeDialog();
-  command("presence", { state: "ready" });
+  // A supervisor can sign out an agent whose desk is open, and so can a lease that ends on one node as the desk returns on another.
+  if (presence.peek() === "signed_out" && isRestored.peek() && linkState.peek() === "live") connect();
+  command("presence", fields);
+}
+
+export function goReady(): void {
+  setPresence({ state: "ready" });
 }
 
 export function pause(reason: string): void {
-  closeDialog();
-  command("presence", { state: "paused", reason });
+  setPresence({ state: "paused", reason });
 }
 
 export function goAway(): void {

@@ -10,7 +10,7 @@ import { showCampaignCalls } from "../phone/campaign";
 import { lines } from "../phone/lines";
 import { chatCommands } from "../thread/commands";
 import { fetchFile } from "../thread/thread";
-import { accept, endChat, maySend, retryUnsent, sendNote, sendReply, transfer, wrote, writeTo } from "./actions";
+import { accept, endChat, goReady, maySend, pause, retryUnsent, sendNote, sendReply, transfer, wrote, writeTo } from "./actions";
 import type { Chat } from "./chat";
 import { connect, disconnect } from "./connection";
 import { command, outbox, pendingOf, settle } from "./outbox";
@@ -287,6 +287,23 @@ describe("the outbox", () => {
     expect([sent("sign_in")[0].resume, sent("send")]).toEqual(["r", first]);
     await reload([1]);
     expect(sent("send")).toEqual(first);
+  });
+
+  it.each([
+    ["ready", goReady],
+    ["paused", () => pause("lunch")],
+  ])("signs in again before it sets a signed-out agent %s", async (state, choose) => {
+    const first = Socket.last;
+    choose();
+    expect(sent("presence")).toMatchObject([{ state }]);
+    tell({ type: "ack", command_id: sent("presence")[0].command_id });
+    tell({ type: "presence", presence: "signed_out" });
+    await vi.advanceTimersByTimeAsync(200);
+    expect(Socket.last).toBe(first);
+    choose();
+    await welcome();
+    expect(Socket.last).not.toBe(first);
+    expect(Socket.last.sent.slice(0, 2)).toMatchObject([{ type: "sign_in" }, { type: "presence", state }]);
   });
 
   it("shows a message until its item comes, whichever answer is first", () => {
