@@ -121,7 +121,9 @@ async fn the_shop_has_a_past_a_surge_and_a_seat_for_the_viewer() {
 
     // Every day has contacts on every channel, and the conversations of a day are those that its report counts.
     let path = format!("reports/channels?from={}&to={}&interval=day", day(14), day(1));
-    assert_eq!(list(&shop.get_once(&path, |report| report["current"] == true).await, "rows").len(), 14 * 4);
+    let report = shop.get_once(&path, |report| report["current"] == true).await;
+    // Tickets have no account. Those of the sale belong to yesterday in the first hour of a day.
+    assert_eq!(list(&report, "rows").iter().filter(|row| row["account_id"] != 0).count(), 14 * 4);
     let range = format!("from={0}&to={0}&channel=wechat", day(10));
     let found = shop.ask("GET", &format!("history?{range}&items=true&max=100"), "");
     assert_eq!(shop.ask("GET", &format!("reports/queues?{range}"), "")["total"]["contacts"], list(&found, "contacts").len());
