@@ -18,6 +18,10 @@ HANDSHAKE = (
 )
 
 
+class SignedOut(Stuck):
+    """The node says so on an open socket."""
+
+
 class Desk:
     def __init__(self, port: int) -> None:
         self.socket = socket.create_connection(("127.0.0.1", port), timeout=PATIENCE_S / 2)
@@ -35,6 +39,8 @@ class Desk:
     def expect(self, kind: str, **fields: object) -> Json:
         wanted = {"type": kind, **fields}
         while not (matches := [frame for frame in self.frames if wanted.items() <= frame.items()]):
+            if any(frame.get("presence") == "signed_out" for frame in self.frames):
+                raise SignedOut(f"the desk was signed out while it waited for {wanted}")
             try:
                 self.read_frame()
             except OSError as error:
@@ -70,6 +76,15 @@ def sign_in(tenant: Tenant, node: Node) -> Desk | None:
 
 
 def serve_regular_customer(tenant: Tenant, node: Node) -> None:
+    """The lease of an earlier desk may end on another node just as this one signs in. The agent then signs in again, once."""
+    try:
+        serve_at_new_desk(tenant, node)
+    except SignedOut as error:
+        tenant.installation.log(str(error))
+        serve_at_new_desk(tenant, node)
+
+
+def serve_at_new_desk(tenant: Tenant, node: Node) -> None:
     """The agent accepts the chat, and sees what the customer writes next."""
     client = tenant.client(node)
     desk = wait_for("a desk token that works", lambda: sign_in(tenant, node))
