@@ -108,12 +108,13 @@ mod nightly {
 
         stand.restart("s2a");
         let new = json!({ "account": 1, "customer": "new", "reference": "again" });
+        let contact = post(stand.node("s2a"), ADMIN, "tenants/2/contacts", new).json()["contact"].take();
+        let id: u64 = contact.as_str().and_then(|id| id.parse().ok()).expect("a contact's id");
+        assert!(id > 4, "{id} was given out before the restore");
         // Only an ended contact is found by its reference.
-        for (path, body) in [("tenants/2/contacts", new), ("tenants/2/contacts/4/cancel", json!({ "reason": "x" }))] {
-            let answer = post(stand.node("s2a"), ADMIN, path, body);
-            assert!(answer.status < 300, "{path}: {}", answer.text);
-        }
-        assert_eq!([found(&stand, 2, "reference=again"), found(&stand, 2, "q=before")], [[json!("4")], [json!("3")]]);
+        let cancelled = post(stand.node("s2a"), ADMIN, &format!("tenants/2/contacts/{id}/cancel"), json!({ "reason": "x" }));
+        assert!(cancelled.status < 300, "{}", cancelled.text);
+        assert_eq!([found(&stand, 2, "reference=again"), found(&stand, 2, "q=before")], [[contact], [json!("3")]]);
         assert_eq!([found(&stand, 2, "q=afterwards").len(), found(&stand, 1, "max=10").len()], [0, 3]);
     }
 
