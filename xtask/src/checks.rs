@@ -69,9 +69,8 @@ pub fn package() -> Result<()> {
 }
 
 pub fn benches() -> Result<()> {
-    // These packages select the same features as the release build, whose libraries are then reused.
-    let mut bench =
-        cargo("bench --locked -p tidegate -p tidegate-benches --features tidegate-benches/peers --bench * --no-fail-fast");
+    // Selecting `tidegate` too would turn on the test rigs of its development dependencies.
+    let mut bench = cargo("bench --locked -p tidegate-benches --features peers --bench * --no-fail-fast");
     if long_tier::is_full() { bench.env("TIDEGATE_BENCH_DAY", "1").run() } else { bench.args(["--", "--quick"]).run() }
 }
 
