@@ -330,7 +330,8 @@ async fn move_the_tenant() {
             for cell in [2, 1, 2, 1].map(CellId) {
                 sleep(Duration::from_secs(1)).await;
                 let began = Instant::now();
-                cluster(&nodes[0]).move_tenant(TENANT, cell).await.expect("moved");
+                // A long move outlasts the call's own time limit. Asking again succeeds once the tenant has arrived.
+                until("the move to finish", async || cluster(&nodes[0]).move_tenant(TENANT, cell).await.is_ok()).await;
                 took.push(began.elapsed().as_millis());
             }
         };

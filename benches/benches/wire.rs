@@ -43,7 +43,8 @@ fn main() {
     };
     println!("two nodes, one thread each, 127.0.0.1; load {}", load());
     println!("\n{:<58} {:>11} {:>11} {:>8}", "messages of 100 B a second", "median", "best", "CPU µs");
-    for batch in [1, 16, 64, 256] {
+    // With one message a chunk, bare quinn slows down so much that a full run takes many minutes.
+    for batch in [16, 64, 256] {
         raw(async |connection, mut counts| {
             let frames = Bytes::from(vec![7; BODY * batch as usize]);
             row(&format!("limit: bare quinn, one stream, {batch} at once"), effort.rounds, effort.messages, async || {
