@@ -381,7 +381,6 @@ mod nightly {
         assert!(covered.iter().all(|hours| (870..=960).contains(hours)), "{covered:?}");
     }
 
-    /// Its duration is the figure in the guide.
     #[test]
     #[ignore = "long tier"]
     fn a_thousand_agents_with_a_proposal() {
