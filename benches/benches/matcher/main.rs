@@ -37,10 +37,12 @@ fn main() -> std::process::ExitCode {
             profiles: profiles / tenth,
             waiting: waiting / tenth,
         };
+        // A scan's cost shrinks with the size, and the matcher's does not.
+        let times_faster = |at_full_size: f64| at_full_size / f64::from(tenth);
         let small = scale::small_cycle(rounds);
-        holds &= scale::floor(size(10_000, 10_000, 100_000), 4.0, &small, rounds);
-        holds &= scale::floor(size(100_000, 5_000, 1_000_000), 100.0, &small, rounds);
-        holds &= scale::floor(size(100_000, 100_000, 1_000_000), 100.0, &small, rounds);
+        holds &= scale::floor(size(10_000, 10_000, 100_000), times_faster(4.0), &small, rounds);
+        holds &= scale::floor(size(100_000, 5_000, 1_000_000), times_faster(100.0), &small, rounds);
+        holds &= scale::floor(size(100_000, 100_000, 1_000_000), times_faster(100.0), &small, rounds);
     }
     println!("\nload average {}", load());
     if holds { std::process::ExitCode::SUCCESS } else { std::process::ExitCode::FAILURE }
