@@ -58,9 +58,10 @@ pub(crate) struct Agents {
 }
 
 impl Tally {
-    /// Refusals of new contacts. A `busy` for an admitted customer's message only delays it.
+    /// The nodes' refusals of new contacts. A `busy` for an admitted customer's message only delays it, and a page that waits in
+    /// line has not asked to be admitted.
     pub(crate) fn turned_away(&self) -> u64 {
-        self.refusals.iter().filter(|(what, _)| *what != "message").map(|(_, count)| count).sum()
+        self.refusals.iter().filter(|(what, _)| !matches!(what.as_str(), "message" | "line")).map(|(_, count)| count).sum()
     }
 }
 
