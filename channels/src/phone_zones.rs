@@ -102,7 +102,7 @@ pub fn night_left(number: &str, now: SystemTime) -> Option<Duration> {
     let left = |name: &&str| {
         let local = now.in_tz(name).ok().filter(|local| !(NIGHT.1..NIGHT.0).contains(&local.hour()))?;
         let day = if local.hour() < NIGHT.1 { local.date() } else { local.date().tomorrow().ok()? };
-        let morning = day.at(NIGHT.1, 0, 0, 0).to_zoned(local.time_zone().clone()).ok()?;
+        let morning = day.at(NIGHT.1, 0, 0, 0).to_zoned_datetime(local.time_zone().clone()).ok()?;
         Some(morning.timestamp().duration_since(now).unsigned_abs())
     };
     zones_of_number(number)?.iter().map(left).min()?
@@ -122,7 +122,8 @@ mod tests {
     #[test]
     fn the_night_is_that_of_the_number() {
         let hours = |number, now: &str| {
-            night_left(number, now.parse::<jiff::Timestamp>().expect("a time").into()).map(|left| left.as_secs() / 3_600)
+            night_left(number, now.parse::<jiff::Timestamp>().expect("a time").try_into().unwrap())
+                .map(|left| left.as_secs() / 3_600)
         };
         let numbers = ["+12125550100", "+14155550100", "+18085550100", "+8613800138000", "4155550100"];
         assert_eq!(numbers.map(|number| hours(number, "2027-01-11T13:00Z")), [None, Some(3), Some(5), Some(11), None]);

@@ -6,9 +6,11 @@
 
 use bytes::BytesMut;
 use tidegate_wire::frame::{Frame, FrameError, Frames};
-use tidegate_wire::rig;
 
 use crate::bytes::Choices;
+
+#[path = "../../../router/wire/src/tests/link_model.rs"]
+mod link_model;
 
 /// What a stream may hold in one frame here.
 const LIMIT: usize = 3_000;
@@ -53,7 +55,7 @@ fn read(stream: &[u8], piece: usize) -> (Vec<Frame>, Option<FrameError>) {
 pub fn wire_links(data: &[u8]) {
     let mut choices = Choices::new(data);
     let mut choose = |below: usize| (!choices.is_done()).then(|| choices.below(below.max(1)));
-    if let Err(broken) = rig::play(&mut choose) {
+    if let Err(broken) = link_model::play(&mut choose) {
         panic!("{broken}");
     }
 }

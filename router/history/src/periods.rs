@@ -2,7 +2,7 @@
 
 use crate::Error;
 use jiff::tz::TimeZone;
-use jiff::{ToSpan, Zoned};
+use jiff::{ToSpan, ZonedDateTime};
 use tidegate_model::Timestamp;
 
 /// Intervals in one report.
@@ -35,7 +35,7 @@ impl Interval {
     ];
 
     /// The first boundary after a time.
-    fn next(self, time: &Zoned) -> Result<Zoned, jiff::Error> {
+    fn next(self, time: &ZonedDateTime) -> Result<ZonedDateTime, jiff::Error> {
         let day = match self {
             Self::Minutes(minutes) => {
                 let past_ms =
@@ -46,7 +46,7 @@ impl Interval {
             Self::Week => time.date().nth_weekday(1, jiff::civil::Weekday::Monday)?,
             Self::Month => time.date().last_of_month().tomorrow()?,
         };
-        day.to_zoned(time.time_zone().clone())
+        day.to_zoned_datetime(time.time_zone().clone())
     }
 }
 
@@ -59,7 +59,7 @@ pub fn boundaries(from: Timestamp, to: Timestamp, interval: Option<Interval>, zo
         return Err(Error::Invalid { field: "to", what: "must be later than `from`".into() });
     }
     let mut found = vec![from];
-    let mut time = jiff::Timestamp::from_millisecond(from.0.cast_signed()).map(|from| from.to_zoned(zone.clone())).ok();
+    let mut time = jiff::Timestamp::from_millisecond(from.0.cast_signed()).map(|from| from.to_zoned_datetime(zone.clone())).ok();
     while let Some(next) = time.zip(interval).and_then(|(time, interval)| interval.next(&time).ok()) {
         let at = Timestamp(next.timestamp().as_millisecond().cast_unsigned());
         if at >= to {
@@ -82,7 +82,9 @@ mod tests {
 
     fn minutes(zone: &str, from: &str, to: &str, interval: Interval) -> Result<Vec<u64>, Error> {
         let zone = TimeZone::get(zone).expect("a zone");
-        let at = |text: &str| text.parse::<jiff::civil::DateTime>().and_then(|time| time.to_zoned(zone.clone())).expect("a time");
+        let at = |text: &str| {
+            text.parse::<jiff::civil::DateTime>().and_then(|time| time.to_zoned_datetime(zone.clone())).expect("a time")
+        };
         let [from, to] = [from, to].map(|text| Timestamp(at(text).timestamp().as_millisecond().cast_unsigned()));
         Ok(boundaries(from, to, Some(interval), &zone)?.windows(2).map(|pair| pair[1].since(pair[0]).0 / 60_000).collect())
     }

@@ -86,10 +86,7 @@ mod group;
 mod import;
 mod log;
 mod node;
-#[cfg(feature = "plant")]
 pub mod plant;
-#[cfg(not(feature = "plant"))]
-mod plant;
 mod propose;
 mod raft;
 mod refound;

@@ -14,6 +14,7 @@
 
 pub mod bugs;
 pub mod client;
+mod executor;
 pub mod host;
 pub mod judge;
 pub mod net;

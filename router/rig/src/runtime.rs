@@ -1,20 +1,26 @@
 //! A simulated runtime in which processes live, stop for a while, and die.
 //!
-//! It is the engine's own simulated runtime ([`SimRuntime`]: one thread, virtual time, seeded) with one thing more: every task belongs
-//! to a [`Life`], the one in which it was spawned. A paused life's tasks are not polled until it goes on, as if the system had stopped
+//! It has one thread, virtual time and a seed. Every task belongs to a [`Life`], the one in which it was spawned.
+//! A paused life's tasks are not polled until it goes on, as if the system had stopped
 //! the process; a dead life's tasks are gone in the middle of whatever they did. Clocks of lives may run fast or slow.
 //! It refuses to know what the tasks are for.
 
-use openraft_rt::{AsyncRuntime, Instant, OptionalSend};
-use openraft_rt_sim::{SimInstant, SimJoinHandle, SimRuntime, SimSleep, SimTimeout};
+use crate::executor::{self, Instant, Sleep, Timeout};
+use futures_util::FutureExt;
+use openraft_rt::{AsyncRuntime, Instant as _, Oneshot, OneshotSender, OptionalSend};
+use openraft_rt_tokio::{TokioMpsc, TokioMutex, TokioOneshot, TokioWatch};
+use rand::rngs::SmallRng;
 use std::cell::RefCell;
 use std::fmt;
 use std::future::Future;
 use std::io;
+use std::panic::AssertUnwindSafe;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
+
+const PANICKED: &str = "the task panicked";
 
 thread_local! {
     static NOW_LIVING: RefCell<Option<Arc<Life>>> = const { RefCell::new(None) };
@@ -161,21 +167,34 @@ impl<F: Future> Future for Living<F> {
     }
 }
 
+/// The output of a task, which also runs if this is dropped.
+pub struct JoinHandle<T: Send>(<TokioOneshot as Oneshot>::Receiver<Result<T, &'static str>>);
+
+impl<T: Send> Future for JoinHandle<T> {
+    type Output = Result<T, &'static str>;
+
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
+        self.0.poll_unpin(cx).map(|output| output.unwrap_or(Err("the run has ended")))
+    }
+}
+
 /// See the module head.
 #[derive(Debug)]
-pub struct Rig(SimRuntime);
+pub struct Rig {
+    seed: u64,
+}
 
 impl Rig {
     /// A runtime whose randomness follows a seed.
     #[must_use]
     pub fn with_seed(seed: u64) -> Self {
-        Self(SimRuntime::with_seed(seed))
+        Self { seed }
     }
 
     /// Virtual nanoseconds since the start.
     #[must_use]
     pub fn nanos() -> u128 {
-        SimInstant::now().elapsed_since_start().as_nanos()
+        Instant::START.elapsed().as_nanos()
     }
 }
 
@@ -186,25 +205,20 @@ fn drifted(span: Duration) -> Duration {
     Duration::from_nanos((nanos + nanos * i128::from(ppm) / 1_000_000).max(0) as u64)
 }
 
-fn deadline(at: SimInstant) -> SimInstant {
-    let now = SimInstant::now();
-    now + drifted(at.saturating_duration_since(now))
-}
-
 impl AsyncRuntime for Rig {
-    type JoinError = <SimRuntime as AsyncRuntime>::JoinError;
-    type JoinHandle<T: OptionalSend + 'static> = SimJoinHandle<T>;
-    type Sleep = SimSleep;
-    type Instant = SimInstant;
-    type TimeoutError = <SimRuntime as AsyncRuntime>::TimeoutError;
-    type Timeout<R, T: Future<Output = R> + OptionalSend> = SimTimeout<T>;
-    type ThreadLocalRng = <SimRuntime as AsyncRuntime>::ThreadLocalRng;
-    type Mpsc = <SimRuntime as AsyncRuntime>::Mpsc;
-    type Watch = <SimRuntime as AsyncRuntime>::Watch;
-    type Oneshot = <SimRuntime as AsyncRuntime>::Oneshot;
-    type Mutex<T: OptionalSend + 'static> = <SimRuntime as AsyncRuntime>::Mutex<T>;
+    type JoinError = &'static str;
+    type JoinHandle<T: OptionalSend + 'static> = JoinHandle<T>;
+    type Sleep = Sleep;
+    type Instant = Instant;
+    type TimeoutError = &'static str;
+    type Timeout<R, T: Future<Output = R> + OptionalSend> = Timeout<T>;
+    type ThreadLocalRng = SmallRng;
+    type Mpsc = TokioMpsc;
+    type Watch = TokioWatch;
+    type Oneshot = TokioOneshot;
+    type Mutex<T: OptionalSend + 'static> = TokioMutex<T>;
 
-    fn spawn<T>(future: T) -> SimJoinHandle<T::Output>
+    fn spawn<T>(future: T) -> Self::JoinHandle<T::Output>
     where
         T: Future + OptionalSend + 'static,
         T::Output: OptionalSend + 'static,
@@ -215,39 +229,45 @@ impl AsyncRuntime for Rig {
             let task: Weak<Held<T>> = Arc::downgrade(&held);
             life.adopt(task);
         }
-        SimRuntime::spawn(Living { life, held })
+        let (sender, receiver) = TokioOneshot::channel();
+        executor::spawn(async move {
+            let output = AssertUnwindSafe(Living { life, held }).catch_unwind().await;
+            // Most tasks are detached.
+            let _joined = OneshotSender::send(sender, output.map_err(|_| PANICKED));
+        });
+        JoinHandle(receiver)
     }
 
-    fn sleep(span: Duration) -> SimSleep {
-        SimRuntime::sleep(drifted(span))
+    fn sleep(span: Duration) -> Sleep {
+        Sleep::until(Instant::now() + drifted(span))
     }
 
-    fn sleep_until(at: SimInstant) -> SimSleep {
-        SimRuntime::sleep_until(deadline(at))
+    fn sleep_until(at: Instant) -> Sleep {
+        Self::sleep(at - Instant::now())
     }
 
-    fn timeout<R, F: Future<Output = R> + OptionalSend>(span: Duration, future: F) -> SimTimeout<F> {
-        SimRuntime::timeout(drifted(span), future)
+    fn timeout<R, F: Future<Output = R> + OptionalSend>(span: Duration, future: F) -> Timeout<F> {
+        Timeout::new(Self::sleep(span), future)
     }
 
-    fn timeout_at<R, F: Future<Output = R> + OptionalSend>(at: SimInstant, future: F) -> SimTimeout<F> {
-        SimRuntime::timeout_at(deadline(at), future)
+    fn timeout_at<R, F: Future<Output = R> + OptionalSend>(at: Instant, future: F) -> Timeout<F> {
+        Timeout::new(Self::sleep_until(at), future)
     }
 
     fn is_panic(error: &Self::JoinError) -> bool {
-        SimRuntime::is_panic(error)
+        *error == PANICKED
     }
 
-    fn thread_rng() -> Self::ThreadLocalRng {
-        SimRuntime::thread_rng()
+    fn thread_rng() -> SmallRng {
+        executor::random()
     }
 
-    fn new(threads: usize) -> Self {
-        Self(<SimRuntime as AsyncRuntime>::new(threads))
+    fn new(_threads: usize) -> Self {
+        Self::with_seed(0)
     }
 
     fn block_on<F: Future<Output = T>, T>(&mut self, future: F) -> T {
-        self.0.block_on(future)
+        executor::block_on(self.seed, future)
     }
 
     fn spawn_blocking<F, T>(work: F) -> impl Future<Output = Result<T, io::Error>> + Send
@@ -255,7 +275,7 @@ impl AsyncRuntime for Rig {
         F: FnOnce() -> T + Send + 'static,
         T: Send + 'static,
     {
-        SimRuntime::spawn_blocking(work)
+        Self::spawn(async move { work() }).map(|output| output.map_err(io::Error::other))
     }
 }
 
@@ -268,6 +288,11 @@ mod tests {
     use std::time::Duration;
 
     const SECOND: Duration = Duration::from_secs(1);
+
+    #[test]
+    fn the_runtime_passes_openrafts_suite() {
+        openraft_rt::testing::Suite::<Rig>::test_all();
+    }
 
     #[test]
     fn a_paused_life_goes_on_and_a_dead_one_does_not() {

@@ -9,6 +9,10 @@
 //! so that a rig can drive everything on a socket in memory.
 #![forbid(unsafe_code)]
 
+// The fuzz targets compile `tests/link_model.rs` too, so it uses this name.
+#[cfg(test)]
+extern crate self as tidegate_wire;
+
 #[macro_use]
 mod planted;
 
@@ -27,8 +31,6 @@ mod outbox;
 pub mod parting;
 mod peer;
 mod probe;
-#[cfg(any(test, feature = "rig"))]
-pub mod rig;
 mod streams;
 #[cfg(test)]
 mod tests;

@@ -3,7 +3,7 @@
 use crate::error::{Error, Result, text};
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
-use jiff::{SignedDuration, Span, Timestamp, Zoned};
+use jiff::{SignedDuration, Span, Timestamp, ZonedDateTime};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -91,9 +91,9 @@ pub(crate) fn zone(field: &str, name: &str) -> Result<TimeZone> {
 }
 
 /// An instant on the zone's wall clock.
-pub(crate) fn local(at_ms: i64, zone: &TimeZone) -> Zoned {
+pub(crate) fn local(at_ms: i64, zone: &TimeZone) -> ZonedDateTime {
     let end = if at_ms < 0 { Timestamp::MIN } else { Timestamp::MAX };
-    Timestamp::from_millisecond(at_ms).unwrap_or(end).to_zoned(zone.clone())
+    Timestamp::from_millisecond(at_ms).unwrap_or(end).to_zoned_datetime(zone.clone())
 }
 
 #[cfg(test)]

@@ -64,7 +64,7 @@ impl Period {
     pub fn midnight(&self, day: Date, days_later: i64) -> Timestamp {
         let day = day.saturating_add(jiff::Span::new().days(days_later));
         let limit = if day.year() < 0 { jiff::Timestamp::MIN } else { jiff::Timestamp::MAX };
-        log_time(day.to_zoned(self.zone.clone()).map_or(limit, |midnight| midnight.timestamp()))
+        log_time(day.to_zoned_datetime(self.zone.clone()).map_or(limit, |midnight| midnight.timestamp()))
     }
 
     pub fn date(&self, at: Timestamp) -> Date {

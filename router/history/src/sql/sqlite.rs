@@ -4,7 +4,7 @@ use super::{Connection, Dialect, Row, Value};
 use crate::Error;
 use rusqlite::OpenFlags;
 use rusqlite::config::DbConfig;
-use rusqlite::types::{ToSqlOutput, ValueRef};
+use rusqlite::types::ValueRef;
 use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::os::unix::fs::OpenOptionsExt;
@@ -140,7 +140,7 @@ impl Connection for Sqlite {
                     Value::Text(text) => ValueRef::Text(text.as_bytes()),
                     Value::Blob(bytes) => ValueRef::Blob(bytes),
                 };
-                statement.raw_bind_parameter(number, ToSqlOutput::Borrowed(value))?;
+                statement.raw_bind_parameter(number, value)?;
             }
             let mut rows = statement.raw_query();
             while let Some(found) = rows.next()? {

@@ -15,7 +15,7 @@ use bytes::Bytes;
 use openraft::SnapshotMeta;
 use openraft::async_runtime::Mutex as _;
 use openraft::errors::RaftError;
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, TransferLeaderError, TransferLeaderRequest, VoteRequest};
+use openraft::raft::{AppendEntriesRequest, AppendError, TransferLeaderError, TransferLeaderRequest, VoteRequest};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -84,39 +84,38 @@ async fn respond<R: Runtime>(
         Question::Append { vote, previous, committed, entries } => {
             names_itself(&vote, from)?;
             fit(replica, &entries)?;
-            let request = AppendEntriesRequest {
+            let request = AppendEntriesRequest::<Types<R>> {
                 vote: types::raft_vote(vote),
                 prev_log_id: previous.map(types::log_id),
                 leader_commit: committed.map(types::log_id),
                 entries: entries.iter().map(types::raft_entry::<R>).collect(),
             };
+            let last = request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id);
             Ok(match raft.append_entries(request).await.map_err(fatal)? {
-                AppendEntriesResponse::Success => Answer::Appended,
+                Ok(accepted) if accepted == last => Answer::Appended,
                 // The engine takes a request whole; an answer that says less must not be heard as one that says all.
-                AppendEntriesResponse::PartialSuccess(_) => return Err(Refused::Busy),
-                AppendEntriesResponse::Conflict => Answer::Conflict,
-                AppendEntriesResponse::HigherVote(vote) => Answer::Higher(types::vote(&vote)),
+                Ok(_) => return Err(Refused::Busy),
+                Err(AppendError::Conflict { .. }) => Answer::Conflict,
+                Err(AppendError::HigherVote(vote)) => Answer::Higher(types::vote(&vote)),
             })
         }
         Question::Lease(vote) => {
             names_itself(&vote, from)?;
             let heartbeat =
                 AppendEntriesRequest { vote: types::raft_vote(vote), prev_log_id: None, leader_commit: None, entries: Vec::new() };
-            let AppendEntriesResponse::Success = raft.append_entries(heartbeat).await.map_err(fatal)? else {
-                return Err(Refused::Busy);
-            };
+            raft.append_entries(heartbeat).await.map_err(fatal)?.map_err(|_| Refused::Busy)?;
             // The engine keeps the first, and a restart of the process the second.
             let wanted_ms = replica.desktop.timing().election_max.as_millis() as u64;
             Ok(Answer::Promised(raft.config().election_timeout_max.min(wanted_ms)))
         }
         Question::Vote(candidate) => {
             names_itself(&candidate.vote, from)?;
-            let given = raft.vote(request(&candidate)).await.map_err(fatal)?;
+            let given = raft.vote(request(&candidate, replica.core.shard.state().vote)).await.map_err(fatal)?;
             Ok(voted(&given))
         }
         Question::PreVote(candidate) => {
             names_itself(&candidate.vote, from)?;
-            let given = raft.pre_vote(request(&candidate)).await.map_err(fatal)?;
+            let given = raft.pre_vote(request(&candidate, replica.core.shard.state().vote)).await.map_err(fatal)?;
             Ok(voted(&given))
         }
         Question::Transfer { from: leader, to, last } => {
@@ -170,11 +169,14 @@ fn fit<R: Runtime>(replica: &Replica<R>, entries: &[Entry]) -> Result<(), Refuse
     }
 }
 
-fn request<R: Runtime>(candidate: &Candidate) -> VoteRequest<Types<R>> {
+/// `own` is this replica's vote. A leader that hands over has its heir campaign in the very next term, and a term has one leader. So a
+/// transfer ends only the lease of the term before it, and one that arrives late cannot end a newer leader's.
+fn request<R: Runtime>(candidate: &Candidate, own: Option<Vote>) -> VoteRequest<Types<R>> {
+    let has_handed_over = |own: &Vote| own.granted && candidate.vote.reign.term.checked_sub(1) == Some(own.reign.term);
     VoteRequest {
         vote: types::raft_vote(candidate.vote),
         last_log_id: candidate.last.map(types::log_id),
-        leadership_transfer: candidate.transfer,
+        leadership_transfer_from: own.filter(|own| candidate.transfer && has_handed_over(own)).map(types::raft_vote),
     }
 }
 
@@ -256,4 +258,24 @@ async fn install<R: Runtime>(replica: &Arc<Replica<R>>, vote: Vote, last: Stamp,
     let response = raft.install_full_snapshot(types::raft_vote(vote), snapshot).await.map_err(|_| Refused::Closing)?;
     replica.installed.fetch_add(1, Ordering::Relaxed);
     Ok(Answer::Installed(types::vote(&response.vote)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Candidate, Member, Vote, request, types};
+    use crate::Tokio;
+    use crate::log::entry::Reign;
+
+    #[test]
+    fn a_transfer_ends_only_the_lease_of_the_leader_that_handed_over() {
+        let vote = |term, node, granted| Vote { reign: Reign { term, leader: Member::from(node) }, granted };
+        let ended = |term, transfer, own| {
+            let candidate = Candidate { vote: vote(term, 2, false), last: None, transfer };
+            request::<Tokio>(&candidate, Some(own)).leadership_transfer_from.as_ref().map(types::vote)
+        };
+        assert_eq!(ended(5, true, vote(4, 1, true)), Some(vote(4, 1, true)));
+        assert_eq!(ended(5, false, vote(4, 1, true)), None, "an ordinary election");
+        assert_eq!(ended(5, true, vote(5, 3, true)), None, "another has won meanwhile");
+        assert_eq!(ended(5, true, vote(3, 3, true)), None, "this replica never followed that leader");
+    }
 }

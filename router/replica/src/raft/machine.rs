@@ -4,7 +4,7 @@
 //! never waits for the owner. What the engine calls the applied state is the log itself with a mark in it, which outlives a restart.
 
 use super::replica::{Hands, durable};
-use super::types::{self, Types};
+use super::types::{self, RaftMembers, Types};
 use crate::Runtime;
 use crate::group::Core;
 use crate::log::entry::{Body, Member, Membership, Reign, Stamp, place};
@@ -33,7 +33,7 @@ pub struct Machine<R> {
     runtime: PhantomData<fn() -> R>,
 }
 
-type Offered = openraft::Snapshot<Reign, Member, (), Named>;
+type Offered = openraft::Snapshot<Reign, RaftMembers, Named>;
 
 impl<R: Runtime> Machine<R> {
     /// The machine of a replica's life.
@@ -73,7 +73,7 @@ impl<R: Runtime> RaftStateMachine<Types<R>> for Machine<R> {
     type SnapshotData = Named;
     type SnapshotBuilder = Builder<R>;
 
-    async fn applied_state(&mut self) -> io::Result<(Option<LogId<Reign>>, StoredMembership<Reign, Member, ()>)> {
+    async fn applied_state(&mut self) -> io::Result<(Option<LogId<Reign>>, StoredMembership<Reign, RaftMembers>)> {
         let (last, membership) = &self.applied;
         Ok((last.map(types::log_id), types::stored(membership)))
     }
@@ -113,7 +113,7 @@ impl<R: Runtime> RaftStateMachine<Types<R>> for Machine<R> {
         Builder { newest: self.newest().await.ok().flatten(), runtime: PhantomData }
     }
 
-    async fn install_snapshot(&mut self, meta: &SnapshotMeta<Reign, Member, ()>, _data: Named) -> io::Result<()> {
+    async fn install_snapshot(&mut self, meta: &SnapshotMeta<Reign, RaftMembers>, _data: Named) -> io::Result<()> {
         // The owner has it already, and was told its place before the first byte came.
         let Some(last) = meta.last_log_id.as_ref().map(types::stamp) else { return Ok(()) };
         let members = types::membership(&meta.last_membership);

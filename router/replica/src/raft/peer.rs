@@ -9,7 +9,7 @@ use super::commit_delay::delay_commits;
 use super::machine::Named;
 use super::promises::Promises;
 use super::replica::{Desktop, Replica, detach};
-use super::types::{self, Bid, Types};
+use super::types::{self, Bid, RaftMembers, Types};
 use crate::Runtime;
 use crate::codec::message::{Address, Answer, Candidate, Question, put_append};
 use crate::config::Timing;
@@ -23,7 +23,7 @@ use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2, stream_append_sequential};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult, TransferLeaderError, TransferLeaderRequest,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderError, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{LogId, OptionalSend};
@@ -277,9 +277,9 @@ impl<R: Runtime> Way<R> {
     }
 }
 
-type Appended<'s, R> = BoxStream<'s, Result<StreamAppendResult<Types<R>>, RPCError<Types<R>>>>;
+type Appended<'s, R> = BoxStream<'s, Result<AppendResult<Types<R>>, RPCError<Types<R>>>>;
 
-type Offered = openraft::Snapshot<Reign, Member, (), Named>;
+type Offered = openraft::Snapshot<Reign, RaftMembers, Named>;
 
 fn rpc<R: Runtime>(error: Unanswered) -> RPCError<Types<R>> {
     match error {
@@ -299,7 +299,7 @@ impl<R: Runtime> RaftNetworkV2<Types<R>> for Way<R> {
         &mut self,
         rpc_: AppendEntriesRequest<Types<R>>,
         _option: RPCOption,
-    ) -> Result<AppendEntriesResponse<Types<R>>, RPCError<Types<R>>> {
+    ) -> Result<AppendResult<Types<R>>, RPCError<Types<R>>> {
         if self.peers.is_silent.load(Ordering::Relaxed) {
             return Err(rpc(Unanswered::Later("the leader gives way".into())));
         }
@@ -322,16 +322,18 @@ impl<R: Runtime> RaftNetworkV2<Types<R>> for Way<R> {
                 if let Some(last) = last {
                     self.peers.acknowledged(self.to, vote.reign.term, last);
                 }
-                Ok(AppendEntriesResponse::Success)
+                Ok(Ok(last.map(types::log_id)))
             }
-            Answer::Conflict => match before.and_then(|before| self.peers.forgotten(self.to, vote.reign.term, before)) {
-                Some(stamp) => {
+            Answer::Conflict => {
+                // Every log holds its own beginning.
+                let Some(before) = before else { return Err(rpc(self.unexpected(&Answer::Conflict))) };
+                if let Some(stamp) = self.peers.forgotten(self.to, vote.reign.term, before) {
                     self.tell_forgotten(stamp).await;
-                    Err(rpc(Unanswered::Later(format!("{} lost entry {stamp}", self.to))))
+                    return Err(rpc(Unanswered::Later(format!("{} lost entry {stamp}", self.to))));
                 }
-                None => Ok(AppendEntriesResponse::Conflict),
-            },
-            Answer::Higher(vote) => Ok(AppendEntriesResponse::HigherVote(types::raft_vote(vote))),
+                Ok(Err(AppendError::Conflict { log_id: types::log_id(before), hint: None }))
+            }
+            Answer::Higher(vote) => Ok(Err(AppendError::HigherVote(types::raft_vote(vote)))),
             answer => Err(rpc(self.unexpected(&answer))),
         }
     }
@@ -397,6 +399,6 @@ fn candidate<R: Runtime>(request: &VoteRequest<Types<R>>) -> Candidate {
     Candidate {
         vote: types::vote(&request.vote),
         last: previous(request.last_log_id.as_ref()),
-        transfer: request.leadership_transfer,
+        transfer: request.leadership_transfer_from.is_some(),
     }
 }

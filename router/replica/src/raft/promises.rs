@@ -2,7 +2,7 @@
 //!
 //! Each node chooses its own election times, so a leader can take only the configured lease for granted. At a distance, that one has
 //! nearly ended when an acknowledgement arrives. So the leader asks each voter how long it will refuse other candidates, and
-//! [`Promises`] keeps the answers. A voter of an earlier release refuses the question.
+//! [`Promises`] keeps the answers.
 
 use crate::Runtime;
 use crate::log::entry::Member;

@@ -10,6 +10,7 @@ use crate::log::entry::Packet;
 use futures_util::StreamExt;
 use openraft::async_runtime::Select2;
 use openraft::errors::{ClientWriteError, ForwardReason};
+use openraft::raft::WriteOption;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -49,7 +50,9 @@ pub async fn pump<R: Runtime>(replica: Arc<Replica<R>>) {
 
 async fn hand_over<R: Runtime>(replica: &Arc<Replica<R>>, packets: &[Arc<Packet>]) -> Fate {
     let (Some(raft), Some(last)) = (replica.engine(), packets.last()) else { return Fate::Never };
-    let Ok(mut answers) = raft.client_write_many(packets.iter().map(Arc::clone)).await else { return Fate::Never };
+    let Ok(mut answers) = raft.client_write_many(packets.iter().map(Arc::clone), WriteOption::default()).await else {
+        return Fate::Never;
+    };
     let appended = &replica.core.shard.appended;
     let taken = async {
         loop {

@@ -133,7 +133,7 @@ impl Desktop {
             // What a leader proposed before its restart is in doubt, and only another term settles that.
             enable_leader_restore: Some(false),
             broadcast_submitted_on_append: Some(true),
-            backoff: "20ms 50ms 100ms ..400ms".into(),
+            backoff: Some("20ms 50ms 100ms ..400ms".into()),
             ..openraft::Config::default()
         }
     }

@@ -112,7 +112,11 @@ async fn change_from<R: Runtime>(
     let still = Precondition::LastMembershipLogId { last_membership_log_id: seen };
     match raft.change_membership_if(change, false, [still]).await {
         Ok(_) => Ok(true),
-        Err(RaftError::APIError(ClientWriteError::PreconditionFailed(_))) => {
+        // A new leader may change the members only once its own first entry is committed.
+        Err(RaftError::APIError(
+            ClientWriteError::PreconditionFailed(_)
+            | ClientWriteError::ChangeMembershipError(ChangeMembershipError::UncommittedLeaderLog(_)),
+        )) => {
             R::sleep(CHANGE_AGAIN).await;
             Ok(false)
         }
@@ -155,7 +159,9 @@ fn change_error<R: Runtime>(error: RaftError<Types<R>, ClientWriteError<Types<R>
         RaftError::APIError(ClientWriteError::ForwardToLeader(to)) => {
             ChangeError::NotLeader { leader: to.leader_id.map(|leader| leader.node) }
         }
-        RaftError::APIError(ClientWriteError::ChangeMembershipError(ChangeMembershipError::InProgress(_))) => ChangeError::Busy,
+        RaftError::APIError(ClientWriteError::ChangeMembershipError(
+            ChangeMembershipError::InProgress(_) | ChangeMembershipError::UncommittedLeaderLog(_),
+        )) => ChangeError::Busy,
         RaftError::APIError(ClientWriteError::ChangeMembershipError(error)) => ChangeError::Invalid { what: error.to_string() },
         error => ChangeError::InDoubt { what: error.to_string() },
     }

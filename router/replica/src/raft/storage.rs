@@ -87,6 +87,13 @@ impl<R: Runtime> RaftLogReader<Types<R>> for Storage<R> {
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<<Types<R> as RaftTypeConfig>::Entry>> {
         let entries = self.read(start + 1, end, self.message_bytes).await?;
+        // The engine keeps what a leader may still send, and would ask for missing entries for ever. Only a deposed leader's read can be
+        // overtaken, by its successor's snapshot; the engine drops that read's result, and would stop on an error.
+        let state = self.shard.state();
+        let leads = state.vote.is_some_and(|vote| vote.granted && vote.reign.leader.life == state.life);
+        if entries.is_empty() && start < end && leads {
+            return Err(io::Error::new(io::ErrorKind::NotFound, format!("log entries {}..={end} are missing", start + 1)));
+        }
         Ok(entries.iter().map(|entry| types::raft_entry::<R>(entry)).collect())
     }
 

@@ -6,11 +6,14 @@ use super::super::log::entry::{Body, Entry, Member, Members, Membership, Packet,
 use crate::Runtime;
 use openraft::impls::{BoxedErrorSource, InlineBatch, ProgressResponder};
 use openraft::vote::{RaftLeaderId, RaftVote};
-use openraft::{EntryPayload, LogId, RaftTypeConfig, StoredMembership};
+use openraft::{ChangeMembers, EntryPayload, LogId, RaftTypeConfig, StoredMembership};
 use std::cmp::Ordering;
 use std::fmt;
 use std::marker::PhantomData;
 use std::sync::Arc;
+
+/// The engine's form of a group's members.
+pub(crate) type RaftMembers = openraft::Membership<Member, ()>;
 
 /// The engine's types on a runtime.
 pub struct Types<R>(PhantomData<fn() -> R>);
@@ -56,7 +59,9 @@ impl<R: Runtime> RaftTypeConfig for Types<R> {
     type Term = u64;
     type LeaderId = Bid;
     type Vote = openraft::Vote<Bid>;
-    type Payload = EntryPayload<Arc<Packet>, Member, ()>;
+    type Membership = RaftMembers;
+    type MembershipEdit = ChangeMembers<Member, ()>;
+    type Payload = EntryPayload<Arc<Packet>, RaftMembers>;
     type Entry = openraft::Entry<Reign, Self::Payload>;
     type AsyncRuntime = R;
     type Responder<T>
@@ -145,22 +150,22 @@ pub fn vote(vote: &openraft::Vote<Bid>) -> Vote {
 }
 
 /// The engine's members.
-pub fn raft_members(members: &Members) -> openraft::Membership<Member, ()> {
+pub fn raft_members(members: &Members) -> RaftMembers {
     openraft::Membership::new_with_defaults(members.voters.clone(), members.all.iter().copied())
 }
 
 /// Our members.
-pub fn members(members: &openraft::Membership<Member, ()>) -> Members {
+pub fn members(members: &RaftMembers) -> Members {
     Members { voters: members.get_joint_config().clone(), all: members.nodes().map(|(member, ())| *member).collect() }
 }
 
 /// The engine's members with their place.
-pub fn stored(membership: &Membership) -> StoredMembership<Reign, Member, ()> {
+pub fn stored(membership: &Membership) -> StoredMembership<Reign, RaftMembers> {
     StoredMembership::new(membership.stamp.map(log_id), raft_members(&membership.members))
 }
 
 /// Our members with their place.
-pub fn membership(membership: &StoredMembership<Reign, Member, ()>) -> Membership {
+pub fn membership(membership: &StoredMembership<Reign, RaftMembers>) -> Membership {
     Membership { stamp: membership.log_id().as_ref().map(stamp), members: members(membership.membership()) }
 }
 

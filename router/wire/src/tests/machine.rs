@@ -2,7 +2,7 @@
 
 use super::{Random, find, seeds};
 use crate::planted::Fault;
-use crate::rig::{Story, play};
+use crate::tests::link_model::{Story, play};
 
 /// Choices that a story is made of.
 const CHOICES: u64 = 1_500;

@@ -4,6 +4,7 @@
 //! books that [`seeds`] judges. [`machine`] drives links alone, far more often. [`strangers`] and [`requests`] are stories by hand on
 //! the same net. `TIDEGATE_SEED` replays one seed.
 
+mod link_model;
 mod machine;
 mod net;
 mod requests;

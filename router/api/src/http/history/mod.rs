@@ -189,11 +189,11 @@ pub(super) fn zone(query: &Query<'_>) -> Result<TimeZone, Problem> {
 
 /// The time at which a day begins.
 fn midnight(day: jiff::civil::Date, zone: &TimeZone) -> Option<Timestamp> {
-    u64::try_from(day.to_zoned(zone.clone()).ok()?.timestamp().as_millisecond()).ok().map(Timestamp)
+    u64::try_from(day.to_zoned_datetime(zone.clone()).ok()?.timestamp().as_millisecond()).ok().map(Timestamp)
 }
 
-fn zoned(at: Timestamp, zone: &TimeZone) -> jiff::Zoned {
-    jiff::Timestamp::from_millisecond(at.0.cast_signed()).unwrap_or_default().to_zoned(zone.clone())
+fn zoned(at: Timestamp, zone: &TimeZone) -> jiff::ZonedDateTime {
+    jiff::Timestamp::from_millisecond(at.0.cast_signed()).unwrap_or_default().to_zoned_datetime(zone.clone())
 }
 
 /// `from` or `to`, as text or else under the same name with `_ms`.

@@ -106,7 +106,7 @@ pub fn interval_file<'a>(
     work: impl Fn(&str, &str) -> Option<&'a Work>,
     zone: &TimeZone,
 ) -> csv::Result<Vec<u8>> {
-    let local = |ms: i64| Timestamp::from_millisecond(ms).unwrap_or(Timestamp::MAX).to_zoned(zone.clone());
+    let local = |ms: i64| Timestamp::from_millisecond(ms).unwrap_or(Timestamp::MAX).to_zoned_datetime(zone.clone());
     let starts: Vec<_> = intervals.iter().map(|(start_ms, _)| local(*start_ms)).collect();
     let mut file = csv::Writer::from_writer(Vec::new());
     let is_described = queues.keys().any(|(_, channel)| !channel.is_empty());

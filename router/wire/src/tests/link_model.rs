@@ -5,11 +5,11 @@
 //! greatest of them: everything arrived, in order, once. It knows the link's public face only. Each connection carries a prefix of
 //! what was written to it, as QUIC's streams do; nothing else is taken for granted.
 
-use crate::frame::{Frame, Frames, Open};
-use crate::link::{Agreed, Ended, Link, LinkId, SendError, Window};
 use bytes::{Bytes, BytesMut};
 use std::collections::VecDeque;
 use tidegate_model::{CellId, Millis, Term, Timestamp};
+use tidegate_wire::frame::{Frame, Frames, Open};
+use tidegate_wire::link::{Agreed, Ended, Link, LinkId, SendError, Window};
 
 /// Small enough that every limit is met all the time.
 const WINDOW: Window = Window { messages: 5, bytes: 90 };
@@ -20,15 +20,15 @@ const CONNECTIONS: usize = 4;
 
 /// What happened, so that a test can see that it tested something.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Story {
+pub(crate) struct Story {
     /// Messages that were taken by their receivers.
-    pub taken: u64,
+    pub(crate) taken: u64,
     /// Connections.
-    pub connections: u64,
+    pub(crate) connections: u64,
     /// Messages that came again and were dropped.
-    pub repeated: u64,
+    pub(crate) repeated: u64,
     /// Why the link ended, when it did before the end of the story.
-    pub ended: Option<Ended>,
+    pub(crate) ended: Option<Ended>,
 }
 
 /// One direction of one connection: bytes on their way, and what the reader has of them.
@@ -70,7 +70,7 @@ struct Pair {
 ///
 /// # Errors
 /// The promise that was broken.
-pub fn play(choose: &mut dyn FnMut(usize) -> Option<usize>) -> Result<Story, String> {
+pub(crate) fn play(choose: &mut dyn FnMut(usize) -> Option<usize>) -> Result<Story, String> {
     let agreed = Agreed { ours: WINDOW, theirs: WINDOW, patience: PATIENCE };
     let id = LinkId { cell: CellId(3), term: TERM, number: 1 };
     let end = |link| End { link, on: None, sent: Vec::new(), taken: 0, finished: 0 };
