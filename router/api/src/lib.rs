@@ -4,7 +4,6 @@
 
 #![forbid(unsafe_code)]
 
-mod compat;
 #[cfg(test)]
 #[path = "../../cluster/src/golden_check_tests.rs"]
 mod golden_check_tests;

@@ -19,9 +19,6 @@ fn a_token_is_good_and_ends_at_every_node() {
     assert_eq!(made.status, 201, "{}", made.text);
     let (id, token) = (made.json()["id"].clone(), made.json()["token"].as_str().expect("a text").to_owned());
     assert_eq!([0, 1, 2].map(|at| shown(&stand, at, &token)), [200; 3], "at once");
-    let pin = format!("/v1/tokens/{}/vocabulary", id.as_str().expect("an id"));
-    assert_eq!(stand.ask(made_at, "PUT", &pin, &json!({"vocabulary": "0.2"})).status, 200);
-    assert!((0..3).all(|at| stand.get(at, &pin)["vocabulary"] == "0.2"));
 
     // One node misses its end.
     stand.kill(away);

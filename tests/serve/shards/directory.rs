@@ -81,9 +81,6 @@ async fn a_cluster_gains_a_shard_and_each_outlives_the_other() {
     let made = stand.ok("s2a", "POST", "/v1/tokens", &json!({ "name": "shop", "role": "viewer" }));
     let token = text(&made["token"]);
     assert_eq!(shown(&stand, "s1a", &token), 200);
-    let pin = format!("/v1/tokens/{}/vocabulary", text(&made["id"]));
-    stand.ok("s2a", "PUT", &pin, &json!({ "vocabulary": "0.2" }));
-    stand.until("the pin to reach shard 1", || stand.get("s1a", &pin)["vocabulary"] == "0.2");
     stand.take("s2a").terminate();
     let revoked = stand.ask("s1a", "DELETE", &format!("/v1/tokens/{}", text(&made["id"])), &Value::Null);
     assert_eq!((revoked.status, shown(&stand, "s1a", &token)), (503, 401), "in force here, and not confirmed: {}", revoked.text);

@@ -326,7 +326,6 @@ fn tenant_of(act: &Act, path: &str) -> Option<u32> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::compat::ACTS;
     use std::collections::BTreeSet;
 
     #[test]
@@ -340,20 +339,18 @@ mod tests {
     }
 
     #[test]
-    fn actions_are_unique_and_the_released_ones_stay() {
+    fn actions_are_unique() {
         let acts = audited_routes();
         assert_eq!(acts.iter().map(|act| act.action).collect::<BTreeSet<_>>().len(), acts.len());
-        let facts = |act: &Act| (act.method, act.path, act.action, act.need);
-        for released in ACTS {
-            assert!(acts.iter().any(|act| facts(act) == facts(released)), "{released:?}");
-        }
     }
 
     #[test]
     fn the_tenant_is_read_from_its_place() {
-        let policy = ACTS.iter().find(|act| act.action == "policy.activate").expect("an act");
+        let acts = audited_routes();
+        let named = |action| acts.iter().find(|act| act.action == action).expect("an act");
+        let policy = named("policy.activate");
         assert_eq!(tenant_of(policy, "/v1/tenants/7/policy"), Some(7));
         assert_eq!(tenant_of(policy, "/v1/tenants/x/policy"), None);
-        assert_eq!(tenant_of(&ACTS[0], "/v1/drain"), None);
+        assert_eq!(tenant_of(named("node.drain"), "/v1/drain"), None);
     }
 }

@@ -81,7 +81,6 @@ pub(super) struct Contact {
     /// 32 hexadecimal digits.
     conversation: String,
     account: u32,
-    #[serde(serialize_with = "super::vocabulary::contact_state")]
     state: ContactState,
     /// Its status, assignee and direction, and whether an answer is owed. Absent until every node of a cluster is upgraded.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -32,8 +32,7 @@ const DESCRIPTION: &str = "The platform API of a Tidegate node. Everything under
      **Units.** Names end in their unit: `*_ms` are whole milliseconds; `*_at_ms`, `*_since_ms` and `*_until_ms` are log time \
      in milliseconds since the Unix epoch. A timestamp in another form has a twin that ends in `_ms`. 64-bit ids are decimal strings, and conversation ids are 32 hexadecimal digits. The \
      desk's WebSocket protocol writes the same 64-bit ids in hexadecimal.\n\n\
-     **Lists of values.** An `enum` in a response never grows. A string whose values are only described may gain more. For a \
-     client of release 0.1 or 0.2, pin its token with `PUT /v1/tokens/{id}/vocabulary`.\n\n\
+     **Lists of values.** An `enum` in a response never grows. A string whose values are only described may gain more.\n\n\
      **Errors** are RFC 9457 problem details. `type` is the path of a page on this node that describes the error in English \
      and Chinese. Where a route keeps a wider `type` for its earlier clients, `subtype` has the exact one.\n\n\
      **Limits.** A token may make 2,000 requests a second (burst 4,000). An address may make 4,000 (burst 8,000) and 1 failed \
@@ -108,7 +107,6 @@ pub fn openapi_text(others: Option<OpenApi>) -> String {
     naming::name_schemas(&mut value);
     super::paging::describe(&mut value);
     value["webhooks"] = events::webhooks();
-    value["x-vocabularies"] = super::vocabulary::withheld();
     let mut text = serde_json::to_string_pretty(&value).unwrap_or_default();
     text.push('\n');
     text

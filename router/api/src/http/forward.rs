@@ -9,7 +9,6 @@
 //! been done. It refuses to know what is wanted.
 
 use super::idempotency::{Answer, Claim};
-use super::vocabulary::Vocabulary;
 use super::webhooks::Wish;
 use super::{Api, Inner, request, shown};
 use axum::http::{HeaderMap, StatusCode};
@@ -46,12 +45,11 @@ pub(super) async fn fulfil(api: &Api, wish: Wish) -> Result<Response, Problem> {
     if !node.has_webhooks() {
         return Err(Problem::not_found("no-webhooks", "this node delivers no webhooks: configure [webhooks]"));
     }
-    let (mut answer, is_repeat) = match (node.cluster(), node.webhooks()) {
+    let (answer, is_repeat) = match (node.cluster(), node.webhooks()) {
         (None, Some(hooks)) => here(api, &hooks, &wish).await?,
         (None, None) => return Err(Problem::of_port(&PortError::Closed)),
         (Some(cluster), _) => led(api, cluster, &wish).await?,
     };
-    Vocabulary::of_caller().filter_dead_letters(&mut answer.body);
     Ok(shown(answer, is_repeat))
 }
 

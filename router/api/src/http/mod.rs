@@ -57,13 +57,11 @@ mod tenant_audit;
 mod tickets;
 mod tokens;
 mod transcripts;
-mod vocabulary;
 mod wall;
 mod webhooks;
 mod what_if;
 pub(crate) mod workplace;
 
-pub use crate::compat::{ACTS, UNRECORDED};
 pub use access::AccessError;
 pub use audit::{Act, REFUSED_MAX, REFUSED_WINDOW, Security, audited_routes};
 pub use checks::QUERY_BYTES_MAX;

@@ -1,6 +1,6 @@
 //! The router's own routes. An [`Op`] is declared like a feature's route, but has an axum handler, which may stream and admits its caller.
 
-use super::{Api, shape, vocabulary};
+use super::{Api, shape};
 use axum::extract::Request;
 use axum::handler::Handler;
 use axum::response::Response;
@@ -29,7 +29,7 @@ impl Handler<(), Api> for AnyHandler {
     type Future = BoxFuture<Response>;
 
     fn call(self, request: Request, api: Api) -> Self::Future {
-        vocabulary::within(api.vocabulary(&request), (self.0)(request, api))
+        (self.0)(request, api)
     }
 }
 
@@ -47,14 +47,7 @@ methods!(get GET, put PUT, post POST, patch PATCH, delete DELETE);
 /// Adds a route to the document.
 pub(super) fn describe(op: Op, document: &mut OpenApi) {
     let token = |_: &str| (shape::pattern("^[0-9a-f]{12}$"), "The token's public id.");
-    let any_token = |_: &str| {
-        (shape::any_text(), "The token's public id, `config:NAME` for a configured token, or `desk:TENANT` for desk tokens.")
-    };
-    let parameter: PathParameter = match op.declared.path.strip_prefix("/v1/tokens/") {
-        Some("{id}/vocabulary") => any_token,
-        Some(_) => token,
-        None => shape::path_parameter,
-    };
+    let parameter: PathParameter = if op.declared.path.starts_with("/v1/tokens/") { token } else { shape::path_parameter };
     op.describe(document, parameter, with_common_problems);
 }
 

@@ -9,7 +9,6 @@ use super::op::{Declare, Op, delete, get, patch, post, put};
 use super::paging::Paging;
 use super::shape::{self, any_text, anything, integer, pattern};
 use super::tokens::DESK_LIFE_S_MAX;
-use super::vocabulary::Vocabulary;
 use super::{
     conversations, erase, explain, identities, policy, roster, seats, signin, status, stream, tickets, tokens, transcripts, wall,
     webhooks,
@@ -25,7 +24,6 @@ use utoipa::openapi::{RefOr, Schema};
 
 const NAME: usize = NAME_BYTES_MAX;
 const ACCOUNT: &str = "/v1/tenants/{tenant}/accounts/{account}";
-const VOCABULARY: &str = "/v1/tokens/{id}/vocabulary";
 const WEBHOOK: &str = "/v1/tenants/{tenant}/webhooks/{id}";
 
 const AS_WRITTEN: &str = "Sort the page by the provider's timestamps: a message that arrived up to two seconds out of order is shown where it was \
@@ -119,26 +117,6 @@ fn guarded() -> Vec<Op> {
             .reads("RotateToken", shape::object(&rotate))
             .answer(200, "The token with its new secret.", responses::token_with_secret())
             .problems(&["unknown-token", "audit-failed", "no-such-route"]),
-        get(VOCABULARY, tokens::vocabulary)
-            .named("access", "getTokenVocabulary", "Read which release's values a token gets")
-            .needs(Permission::ManageTokens)
-            .answer(200, "The release; `0.3` unless the token is pinned.", responses::vocabulary())
-            .tagged(&[])
-            .problems(&["unknown-token", "unknown-parameter", "no-such-route"]),
-        put(VOCABULARY, tokens::pin)
-            .audited("token.pin")
-            .changes(VOCABULARY)
-            .named("access", "putTokenVocabulary", "Pin a token to the values of an earlier release")
-            .says(
-                "For clients generated from that release's document. The secret stays the same. Later transcript kinds read \
-                 `other`, a scheduled contact reads `waiting`, and later event types are left out; `x-vocabularies` lists them. \
-                 Staff tokens that it creates from now on get the same pin. `0.3` removes the pin.",
-            )
-            .needs(Permission::ManageTokens)
-            .keyed(false)
-            .reads("PinToken", shape::object(&[("vocabulary", true, shape::words(&Vocabulary::ALL.map(|(name, _)| name)))]))
-            .answer(200, "The pin is stored.", responses::vocabulary())
-            .problems(&["unknown-token", "no-such-route"]),
         post("/v1/tenants/{tenant}/seats/{seat}/token", tokens::seat)
             .audited("seat_token.draw")
             .named("access", "drawSeatToken", "Create a short-lived token for an embedded agent desk")

@@ -71,7 +71,7 @@ impl Api {
         if self.people().is_missing(tenant) { Err(Problem::of("busy", detail).after(Millis(1_000))) } else { Ok(()) }
     }
 
-    pub(super) fn tenant_of_desk_token(&self, token: &str) -> Option<TenantId> {
+    fn tenant_of_desk_token(&self, token: &str) -> Option<TenantId> {
         Some(self.inner.workplace.get()?.authenticator.agent_with_generation(token).ok()?.0.tenant)
     }
 }

@@ -11,7 +11,6 @@
 use super::checks;
 use super::held_grant::HeldGrant;
 use super::request::Asked;
-use super::vocabulary::Vocabulary;
 use axum::extract::Path;
 use axum::response::sse::{self, Sse};
 use axum::response::{IntoResponse, Response};
@@ -72,7 +71,6 @@ pub(super) async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Res
     let stream = Stream {
         tenant,
         filter,
-        vocabulary: Vocabulary::of_caller(),
         conversation,
         cursor: Cursor::after(after),
         names,
@@ -107,7 +105,6 @@ struct Stream {
     node: NodeHandle,
     tenant: TenantId,
     filter: Filter,
-    vocabulary: Vocabulary,
     conversation: Option<ConversationId>,
     cursor: Cursor,
     names: Names,
@@ -193,7 +190,7 @@ impl Stream {
             self.node.learn_names(self.tenant, &mut self.names).await;
         }
         let here = self.conversation.is_none_or(|only| event.fact.conversation() == Some(only));
-        if !here || !self.filter.wants(&event.fact) || !self.vocabulary.has_event(event.fact.name()) {
+        if !here || !self.filter.wants(&event.fact) {
             return;
         }
         let data = self.node.render_event(event, &self.names, &Body::Withheld, self.with_attributes).await.to_string();

@@ -5,7 +5,6 @@
 //! GET    /v1/tokens
 //! DELETE /v1/tokens/{id}
 //! POST   /v1/tokens/{id}/rotate                  {"grace_s","life_s"}: both secrets are good meanwhile
-//! PUT    /v1/tokens/{id}/vocabulary              {"vocabulary"}: the release whose values it gets; GET reads it
 //! POST   /v1/tenants/{tenant}/seats/{seat}/token {"life_s"}: a desk token for a page that embeds the desk
 //! GET    /v1/audit?after=&limit=
 //! ```
@@ -21,7 +20,6 @@ use super::errors::to_problem;
 use super::idempotency::{self, Answer, KEPT_FOR};
 use super::json::Fields;
 use super::request::{Asked, Ready, Sent};
-use super::vocabulary::{CONFIGURED, DESK, Vocabulary};
 use axum::Json;
 use axum::body::Body;
 use axum::extract::Path;
@@ -38,7 +36,7 @@ use tidegate_people::internal::{AgentKey, Error, Removal};
 use tidegate_store::auth::{
     AdminGrant, GRACE_S_MAX, LIFE_S_MAX, LIFE_S_MIN, Minted, NewToken, Permission, Role, TokenView, TokensError,
 };
-use tidegate_store::internal::{given_token_name, has_configured_token, stored_token_name};
+use tidegate_store::internal::{given_token_name, stored_token_name};
 
 /// Newest record that may be named: every reader of JSON has integers of that size.
 pub(super) const RECORDS_MAX: u64 = (1 << 53) - 1;
@@ -63,10 +61,6 @@ impl Api {
         row["name"] = json!(given_token_name(&view.name));
         if let Some(creator) = self.people().creator_of(view) {
             row["created_by"] = json!(given_token_name(&creator));
-        }
-        let vocabulary = self.vocabulary_of(&view.id);
-        if vocabulary.is_pinned() {
-            row["vocabulary"] = json!(vocabulary);
         }
         row
     }
@@ -93,26 +87,8 @@ pub(super) async fn create(sent: Sent) -> Result<Response, Problem> {
             Ok(super::shown(Answer::of(StatusCode::CREATED, &ready.api.token_row(&first)), true))
         }
         Some(_) => Err(idempotency::conflict()),
-        None => {
-            let id = inherit_pin(&ready.api, new.role, id).await?;
-            minted(&ready, "tokens", StatusCode::CREATED, move || security.tokens.create_as(&new, id)).await
-        }
+        None => minted(&ready, "tokens", StatusCode::CREATED, move || security.tokens.create_as(&new, id)).await,
     }
-}
-
-/// Gives a new token its creator's pin, and returns the id that it must get. The pin comes first, so a failure loses no secret.
-async fn inherit_pin(api: &Api, role: Role, id: Option<String>) -> Result<Option<String>, Problem> {
-    let vocabulary = Vocabulary::of_caller();
-    // No list that an agent's token can read has grown.
-    if !vocabulary.is_pinned() || role == Role::Agent {
-        return Ok(id);
-    }
-    let mut random = [0; 16];
-    getrandom::fill(&mut random).map_err(|_| Problem::internal("the system's random number generator failed"))?;
-    let security = api.secured()?;
-    let id = id.unwrap_or_else(|| security.tokens.id_of_request(&random, 0));
-    api.pin(&id, vocabulary).await?;
-    Ok(Some(id))
 }
 
 fn is_made_from(token: &TokenView, new: &NewToken) -> bool {
@@ -177,29 +153,6 @@ pub(super) async fn rotate(Path(id): Path<String>, sent: Sent) -> Result<Respons
     fields.end()?;
     let life_s = life_s.map(i64::cast_unsigned);
     minted(&ready, &format!("tokens/{id}/rotate"), StatusCode::OK, move || security.tokens.rotate_for(&id, grace_s, life_s)).await
-}
-
-/// GET a token's vocabulary.
-pub(super) async fn vocabulary(Path(id): Path<String>, asked: Asked) -> Result<Json<Value>, Problem> {
-    pinnable(&asked.api, &asked.headers, asked.need, &id)?;
-    asked.query(&[])?;
-    Ok(Json(json!({ "vocabulary": asked.api.vocabulary_of(&id) })))
-}
-
-/// PUT a token's vocabulary.
-pub(super) async fn pin(Path(id): Path<String>, sent: Sent) -> Result<Response, Problem> {
-    let grant = pinnable(&sent.api, &sent.headers, sent.need, &id)?;
-    let ready = sent.json(grant, BODY_BYTES_MAX).await?;
-    let fields = Fields::read(&ready.body)?;
-    let (name, vocabulary) = fields.word("vocabulary", &Vocabulary::ALL.map(|named| (named.0, named)), None)?;
-    fields.end()?;
-    let store = async {
-        ready.api.pin(&id, vocabulary).await?;
-        Ok(Answer::of(StatusCode::OK, &json!({ "vocabulary": name })))
-    };
-    let mut response = ready.once(&format!("tokens/{id}/vocabulary"), store).await?;
-    response.extensions_mut().insert(Details(vec![("vocabulary", name.to_owned())]));
-    Ok(response)
 }
 
 /// POST a desk token for a seat.
@@ -286,19 +239,6 @@ fn known(api: &Api, headers: &HeaderMap, need: Permission, id: &str) -> Result<(
         Some(_) => Ok((grant, security)),
         None => Err(unknown()),
     }
-}
-
-/// As [`known`], but also a tenant's desk tokens, and for a node-wide caller a configured token.
-fn pinnable(api: &Api, headers: &HeaderMap, need: Permission, id: &str) -> Result<AdminGrant, Problem> {
-    if let Some(tenant) = id.strip_prefix(DESK) {
-        let grant = api.grant(headers, need)?;
-        let is_reached = |own: TenantId| own.0.to_string() == tenant && grant.tenant.is_none_or(|only| only == own);
-        let exists = api.people().tenant_ids().into_iter().any(is_reached);
-        return if exists { Ok(grant) } else { Err(unknown()) };
-    }
-    let Some(name) = id.strip_prefix(CONFIGURED) else { return known(api, headers, need, id).map(|(grant, _)| grant) };
-    let grant = api.grant(headers, need)?;
-    if grant.tenant.is_none() && has_configured_token(&api.admins(), name) { Ok(grant) } else { Err(unknown()) }
 }
 
 fn reaches(grant: &AdminGrant, row: &TokenView) -> bool {

@@ -32,7 +32,6 @@ pub(super) struct TranscriptRow {
     n: u32,
     /// Log time, in milliseconds since the Unix epoch.
     at_ms: u64,
-    #[serde(serialize_with = "super::vocabulary::row_kind")]
     item: RowKind,
     /// With `began`: decimal string.
     #[serde(skip_serializing_if = "Option::is_none")]

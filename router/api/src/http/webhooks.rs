@@ -13,7 +13,6 @@
 use super::idempotency::{self, Answer, Key};
 use super::json::Fields;
 use super::request::{Asked, Sent};
-use super::vocabulary::Vocabulary;
 use super::{Api, checks, forward};
 use axum::extract::Path;
 use axum::http::StatusCode;
@@ -140,8 +139,7 @@ async fn write(sent: Sent, tenant: &str, id: Option<&str>, name: &str, act: Act)
     let (tenant, ready) = sent.json_at(tenant, WEBHOOK_BYTES_MAX).await?;
     let id = id.map_or(Ok(0), |id| checks::id::<u32>("id", id))?;
     let key = idempotency::key(&ready.headers, &ready.grant.name, &format!("webhooks/{tenant}/{id}/{name}"))?;
-    let narrowed = Vocabulary::of_caller().narrow_webhook(&ready.body, matches!(act, Act::Create));
-    let body = narrowed.unwrap_or_else(|| ready.body.to_vec());
+    let body = ready.body.to_vec();
     let removes = matches!(act, Act::Remove);
     let response = forward::fulfil(&ready.api, Wish { tenant, id, act, key, body }).await?;
     if removes {

@@ -19,7 +19,6 @@ fn token_fields() -> Record {
     record()
         .texts("id name role seat?")
         .integers("tenant? created_ms expires_ms last_used_ms? revoked_ms? rotating_until_ms?")
-        .optional("vocabulary", any_text())
         .optional("created_by", any_text())
 }
 
@@ -34,10 +33,6 @@ pub fn token_with_secret() -> Content {
 
 pub fn tokens() -> Content {
     json(record().with("tokens", array(token_fields().named("ApiToken"))).named("ApiTokenList"))
-}
-
-pub fn vocabulary() -> Content {
-    json(record().texts("vocabulary").named("TokenVocabulary"))
 }
 
 pub fn seat_token() -> Content {
