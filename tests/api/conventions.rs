@@ -286,10 +286,13 @@ fn every_list_takes_a_limit() {
             _ => part.to_owned(),
         };
         let path = path.split('/').map(value).collect::<Vec<_>>().join("/");
-        assert!(api.get(&path).get("next_cursor").is_none(), "{id}");
         assert!(api.get(&format!("{path}?limit=1")).get("next_cursor").is_some(), "{id}");
         let refused = api.send(api.request("GET", &format!("{path}?limit=0"))).problem(400, "bad-parameter");
         assert_eq!(refused["field"], "limit", "{id}");
+        for name in ["max", "offset"] {
+            let refused = api.send(api.request("GET", &format!("{path}?{name}=1"))).problem(400, "unknown-parameter");
+            assert_eq!(refused["field"], name, "{id}");
+        }
         lists += 1;
     }
     assert!(lists > 40, "{lists}");
@@ -341,8 +344,8 @@ fn timestamps_accounts_and_exits_have_one_form_in_every_schema() {
     let mut all = Vec::new();
     document["components"]["schemas"].as_object().expect("schemas").iter().for_each(|(name, one)| properties(name, one, &mut all));
     let mut twins = 0;
-    // The first is of the chat's protocol. The others were released as closed objects, so the campaign and its rows have their twins.
-    let exempt = ["WebHoursResponse", "CampaignSettings", "NewCampaignRow"];
+    // The first is of the chat's protocol, and a campaign names its account. The twins are columns of reports.
+    let exempt = ["WebHoursResponse", "CampaignSettings"];
     for (schema, field, neighbours) in all.into_iter().filter(|(schema, ..)| !exempt.contains(schema)) {
         let is = |kind: &str| neighbours[field]["type"].to_string().contains(kind);
         let is_timestamp = field.ends_with("_at") || field.ends_with("_since") || ["began", "ended", "not_before"].contains(&field);
@@ -355,7 +358,7 @@ fn timestamps_accounts_and_exits_have_one_form_in_every_schema() {
         assert!(names.iter().any(|name| neighbours[name].is_object()), "{schema}.{field} has no twin: {names:?}");
         twins += 1;
     }
-    assert!(twins > 15, "{twins}");
+    assert!(twins > 5, "{twins}");
     for Operation { path, described, .. } in api.operations() {
         let has = |name: &str| described["parameters"].as_array().into_iter().flatten().any(|one| one["name"] == name);
         // Workforce management counts in days.
@@ -372,6 +375,7 @@ fn a_contact_is_found_and_reported_in_the_standard_forms() {
     let found = until("the history", || Some(api.get("~/history?exit=cancelled")["contacts"][0].clone()).filter(Value::is_object));
     assert_eq!([&found["contact"], &found["exit"], &found["account_id"]], [&contact, &json!("cancelled"), &json!(1)]);
     assert_eq!(api.get("~/history?exit=served")["contacts"], json!([]));
+    api.send(api.request("GET", "~/history?outcome=served")).problem(400, "unknown-parameter");
 
     let began_ms = found["began_ms"].as_u64().expect("a timestamp");
     let range = format!("from_ms={began_ms}&to_ms={}", began_ms + 1);
@@ -394,8 +398,7 @@ fn a_task_starts_at_a_timestamp() {
     let create = |key: &str, body: Value| api.send(api.request("POST", "~/contacts").key(key).json(&body));
     let read = |created: Told| api.get(&format!("~/contacts/{}", text(&created.good(201)["contact"])));
     let by_number = read(create("number", json!({ "account": 1, "start_at_ms": start.as_millisecond() })));
-    let by_text = read(create("text", json!({ "account": 1, "start_at": start.to_string() })));
-    assert_eq!(by_number["state"], "scheduled");
-    assert!(by_number["starts_at_ms"].is_u64() && by_number["starts_at_ms"] == by_text["starts_at_ms"], "{by_number} {by_text}");
+    assert!(by_number["state"] == "scheduled" && by_number["starts_at_ms"].is_u64(), "{by_number}");
+    create("text", json!({ "account": 1, "start_at": start.to_string() })).problem(422, "unknown-field");
     create("both", json!({ "account": 1, "start_at_ms": start.as_millisecond(), "start_in_ms": 1 })).problem(422, "bad-field");
 }

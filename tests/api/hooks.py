@@ -29,20 +29,14 @@ def before_call(context, case, kwargs):
         case.query["wait_s"] = 1
     if case.meta and case.meta.generation.mode.is_positive and case.query:
         case.query.pop("cursor", None)
-        if "limit" in case.query:
-            case.query.pop("max", None)
     if case.meta and case.meta.generation.mode.is_positive and isinstance(case.body, dict):
         tomorrow = datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)
-        times = [("start_at", "start_in_ms")] + ([("until", "for_ms")] if case.body.get("act") == "snooze" else [])
+        times = [("start_at_ms", "start_in_ms")] + ([("until_ms", "for_ms")] if case.body.get("act") == "snooze" else [])
         for name, delay in times:
             if name in case.body:
-                case.body.pop(f"{name}_ms", None)
                 case.body.pop(delay, None)
-                case.body[name] = tomorrow.isoformat()
-            elif f"{name}_ms" in case.body:
-                case.body.pop(delay, None)
-                case.body[f"{name}_ms"] = int(tomorrow.timestamp() * 1000)
-        if case.body.get("with") == "bot" and case.body.keys() & {"start_at", "start_at_ms", "start_in_ms"}:
+                case.body[name] = int(tomorrow.timestamp() * 1000)
+        if case.body.get("with") == "bot" and case.body.keys() & {"start_at_ms", "start_in_ms"}:
             del case.body["with"]
         if "merge_attributes" in case.body:
             case.body.pop("attributes", None)

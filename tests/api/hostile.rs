@@ -59,7 +59,7 @@ fn texts_and_bodies_have_limits() {
     // Script, right-to-left, zero-width, control: text is text, and comes back as it was.
     let tricky = "<script>alert(1)</script>\u{202e}gpj\u{200b}\u{0000}\u{001b}[2J' OR 1=1 --";
     let n = write(tricky).good(200)["n"].as_u64().expect("a number");
-    let page = rig.send(rig.ask("GET", &format!("{path}?after={}&max=1", n - 1))).good(200);
+    let page = rig.send(rig.ask("GET", &format!("{path}?after={}&limit=1", n - 1))).good(200);
     assert_eq!(page["items"][0]["text"], tricky);
     let padded = |bytes: usize| format!("{{\"text\":\"x\"{}}}", " ".repeat(bytes - 12));
     let raw = |body: String| rig.send(rig.ask("POST", &path).key(&rig.fresh()).body("application/json", body));
@@ -163,16 +163,16 @@ fn headers_and_paths_play_no_tricks() {
     ] {
         rig.send(rig.ask("GET", &format!("/v1/tenants/1{path}"))).problem(400, "bad-parameter");
     }
-    let query = |bytes: usize| format!("/v1/tenants/1/seats?max={}1", "0".repeat(bytes - 5));
+    let query = |bytes: usize| format!("/v1/tenants/1/seats?limit={}1", "0".repeat(bytes - 7));
     assert_eq!(rig.send(rig.ask("GET", &query(QUERY_BYTES_MAX))).status, 200, "at the limit");
     rig.send(rig.ask("GET", &query(QUERY_BYTES_MAX + 1))).problem(400, "bad-parameter");
     rig.send(rig.ask("GET", &query(QUERY_BYTES_MAX * 10))).problem(400, "bad-parameter");
     for (query, slug) in [
-        ("max=1&max=1", "bad-parameter"),
-        ("MAX=1", "unknown-parameter"),
-        ("max=%31", "bad-parameter"),
+        ("limit=1&limit=1", "bad-parameter"),
+        ("LIMIT=1", "unknown-parameter"),
+        ("limit=%31", "bad-parameter"),
         ("size=1", "unknown-parameter"),
-        ("max=1&limit=1", "bad-parameter"),
+        ("max=1", "unknown-parameter"),
     ] {
         rig.send(rig.ask("GET", &format!("/v1/tenants/1/seats?{query}"))).problem(400, slug);
     }

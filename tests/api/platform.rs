@@ -85,14 +85,12 @@ fn a_contact_is_served_over_http_alone() {
     ask(&format!("/contacts/{contact}/explanation?rows=1")).problem(400, "bad-parameter");
 
     // Page by page: numbers without gap, every text as it was said.
-    let (mut after, mut items) = (json!(0), Vec::new());
+    let (mut after, mut items) = ("after=0".to_owned(), Vec::new());
     loop {
-        let page = api.get(&format!("/conversations/{conversation}/messages?max=2&after={after}"));
+        let page = api.get(&format!("/conversations/{conversation}/messages?limit=2&{after}"));
         items.extend(page["items"].as_array().expect("items").clone());
-        if page["next"].is_null() {
-            break;
-        }
-        after = page["next"].clone();
+        let Some(cursor) = page["next_cursor"].as_str() else { break };
+        after = format!("cursor={cursor}");
     }
     let kinds: Vec<_> = items.iter().map(|item| item["item"].as_str().unwrap_or_default()).collect();
     assert_eq!(kinds, ["began", "queued", "assigned", "from_customer", "from_seat", "ended"]);
@@ -111,7 +109,7 @@ fn cursors_meet_everybody_once_while_others_come() {
     let begin = |customer: String| api.post("/conversations", &json!({"account": 1, "customer": customer})).good(201);
     let there: BTreeSet<String> =
         (0..25).map(|n| begin(format!("first-{n}"))["conversation"].as_str().expect("an id").to_owned()).collect();
-    let (mut path, mut seen) = ("/conversations?max=4".to_owned(), Vec::new());
+    let (mut path, mut seen) = ("/conversations?limit=4".to_owned(), Vec::new());
     for round in 0.. {
         let page = api.get(&path);
         seen.extend(
@@ -122,8 +120,8 @@ fn cursors_meet_everybody_once_while_others_come() {
                 .map(|row| row["conversation"].as_str().unwrap_or_default().to_owned()),
         );
         begin(format!("later-{round}"));
-        match page["next"].as_str() {
-            Some(next) if round < 100 => path = format!("/conversations?max=4&after={next}"),
+        match page["next_cursor"].as_str() {
+            Some(next) if round < 100 => path = format!("/conversations?limit=4&cursor={next}"),
             _ => break,
         }
     }
@@ -133,7 +131,7 @@ fn cursors_meet_everybody_once_while_others_come() {
     assert_eq!(api.get("/conversations?state=idle")["conversations"], json!([]));
     let ask = |path: &str| Ask::new("GET", &format!("/v1/tenants/1{path}")).by(&api.token).send(&api.address).expect("an answer");
     for cursor in ["0", "c", "cg", "C1", "c123456789", "c+1", "%63%30"] {
-        ask(&format!("/conversations?after={cursor}")).problem(400, "bad-parameter");
+        ask(&format!("/conversations?cursor={cursor}")).problem(400, "bad-parameter");
     }
 }
 

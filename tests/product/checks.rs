@@ -130,7 +130,7 @@ pub(crate) fn erased_are_nowhere(tenant: &Tenant, customers: &[u32]) -> Checked 
     for query in recent.map(|text| text.word.clone()).chain(addresses) {
         Check::Removal.require(!search::finds(tenant, &query)?, || format!("a search finds the erased {query}"))?;
     }
-    let directory = tenant.admin("GET", "customers?max=200", Value::Null)?.to_string();
+    let directory = tenant.admin("GET", "customers?limit=200", Value::Null)?.to_string();
     let left = customers.iter().find(|who| directory.contains(&format!("\"{}\"", name_of(**who))));
     Check::Removal.require(left.is_none(), || format!("the directory has the erased customer {left:?}: {directory}"))
 }

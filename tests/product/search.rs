@@ -13,7 +13,7 @@ const PEAK_MS: u64 = 2 * DAY_MS;
 ///
 /// A real peak needs hundreds of changes at once, and ends by the system's clock, so no script could say what happens during it.
 pub(crate) fn put_off(tenant: &mut Tenant, contact: usize) -> Checked {
-    tenant.site.get_current(ADMIN, &tenant.path("history?max=1"))?;
+    tenant.site.get_current(ADMIN, &tenant.path("history?limit=1"))?;
     let (id, due_ms) = (tenant.id, tenant.now_ms() + PEAK_MS);
     let sql = format!(
         "BEGIN IMMEDIATE;

@@ -22,10 +22,7 @@ pub(crate) fn schedule_task(tenant: &mut Tenant, who: u32, choice: u32) -> Check
     let mut body = json!({ "account": Channel::Task as u32, "customer": name_of(who), "attributes": attributes });
     match delay_ms {
         Some(delay_ms) if choice < 12 => body["start_in_ms"] = json!(delay_ms),
-        Some(delay_ms) => {
-            body["start_at"] =
-                json!(jiff::Timestamp::from_millisecond((now_ms + delay_ms).cast_signed()).expect("a time").to_string());
-        }
+        Some(delay_ms) => body["start_at_ms"] = json!(now_ms + delay_ms),
         None => {}
     }
     if let Some(timeout_ms) = timeout_ms {

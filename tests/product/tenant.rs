@@ -142,7 +142,7 @@ impl Tenant {
 
     /// The agent's list `mine` or `unassigned`.
     pub(crate) fn listed(&self, seat: u32, name: &str) -> Checked<Vec<Value>> {
-        let page = self.site.get(self.token(seat), &format!("/v1/desk/conversations?list={name}&max=200"))?;
+        let page = self.site.get(self.token(seat), &format!("/v1/desk/conversations?list={name}&limit=200"))?;
         Ok(list(&page["conversations"]).to_vec())
     }
 
@@ -190,7 +190,7 @@ impl Tenant {
     /// The supervisor's list of open contacts, by id.
     pub(crate) fn open_contacts(&self) -> Checked<BTreeMap<usize, Value>> {
         self.site.settle(self.id)?;
-        let page = self.admin("GET", "contacts?max=1000", Value::Null)?;
+        let page = self.admin("GET", "contacts?limit=1000", Value::Null)?;
         Ok(list(&page["contacts"]).iter().map(|row| (id_of(&row["contact"]), row.clone())).collect())
     }
 
@@ -200,12 +200,12 @@ impl Tenant {
     }
 
     pub(crate) fn items(&self, conversation: &str) -> Checked<Vec<Value>> {
-        let (mut all, mut after) = (Vec::new(), Value::from(0));
-        while !after.is_null() {
-            let mut part =
-                self.admin("GET", &format!("conversations/{conversation}/messages?max=1000&after={after}"), Value::Null)?;
+        let mut all = Vec::new();
+        let mut start = Some("after=0".to_owned());
+        while let Some(query) = start {
+            let part = self.admin("GET", &format!("conversations/{conversation}/messages?limit=1000&{query}"), Value::Null)?;
             all.extend_from_slice(list(&part["items"]));
-            after = part["next"].take();
+            start = part["next_cursor"].as_str().map(|cursor| format!("cursor={cursor}"));
         }
         Ok(all)
     }

@@ -52,7 +52,7 @@ async fn planted_numbers_and_secrets_are_nowhere() {
         let places = [
             ("GET", format!("/v1/tenants/{number}/seats"), String::new()),
             ("GET", format!("/v1/tenants/1/seats?{number}=1"), String::new()),
-            ("GET", format!("/v1/tenants/1/seats?after={number}x"), String::new()),
+            ("GET", format!("/v1/tenants/1/seats?cursor={number}x"), String::new()),
             ("GET", format!("/v1/{number}"), String::new()),
             ("PUT", format!("/v1/tenants/1/agents/{number}y"), json!({ "name": number }).to_string()),
             ("PUT", "/v1/tenants/1/agents/9".to_owned(), json!({ "name": "n", number: 1 }).to_string()),
@@ -61,7 +61,7 @@ async fn planted_numbers_and_secrets_are_nowhere() {
             ("PUT", "/v1/tenants/1/agents/9".to_owned(), json!({ "name": "n", "units": 1, "skills": { number: 1 } }).to_string()),
             ("PUT", format!("/v1/tenants/1/policy?dry_run={number}"), number.to_owned()),
             ("PUT", "/v1/tenants/1/policy".to_owned(), format!("name = \"{number}\"\n[{number}]")),
-            ("GET", format!("/v1/tenants/1/conversations/{number}z/transcript"), String::new()),
+            ("GET", format!("/v1/tenants/1/conversations/{number}z/messages"), String::new()),
             ("POST", "/v1/tokens".to_owned(), json!({ "name": "n", "role": number }).to_string()),
             ("DELETE", format!("/v1/tokens/{number}"), String::new()),
             ("POST", format!("/v1/tenants/1/seats/{number}q/token"), "{}".to_owned()),

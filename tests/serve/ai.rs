@@ -154,7 +154,7 @@ async fn a_supervisors_transfer_from_a_queue_without_people_never_strands_the_co
 
 /// What was handed over, and why, as a program reads it.
 fn handed_over(node: &Node, page: &WebClient) -> Vec<String> {
-    let items = node.get(&format!("/v1/tenants/1/conversations/{}/transcript", page.conversation())).json();
+    let items = node.get(&format!("/v1/tenants/1/conversations/{}/messages", page.conversation())).json();
     let items = items["items"].as_array().expect("items").clone();
     let why = items.iter().filter(|item| item["item"] == "handed_over").map(|item| item["why"].as_str().expect("why").to_owned());
     why.collect()
@@ -212,7 +212,7 @@ async fn an_elder_whom_the_policy_sends_to_the_machine_gets_a_person_at_once() {
     let person = soon("a person", page.wait_assigned()).await;
     assert!(!person.ai, "{person:?}");
     assert_eq!(handed_over(&node, &page), ["marked"]);
-    let transcript = node.get(&format!("/v1/tenants/1/conversations/{}/transcript", page.conversation())).text;
+    let transcript = node.get(&format!("/v1/tenants/1/conversations/{}/messages", page.conversation())).text;
     assert!(!transcript.contains("from_seat"), "the machine said nothing to him: {transcript}");
 }
 

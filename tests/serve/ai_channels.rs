@@ -19,8 +19,7 @@ async fn a_verified_id_and_a_reply_are_logged_once_and_erased_with_the_customer(
     assert!(node.terminate().0.success());
     let node = site.start();
     signed_in(&node, "anna", &Value::Null);
-    let rows =
-        || get(&node, Site::ADMIN, &format!("~/conversations/{}/transcript", text(&session["conversation"])))["items"].take();
+    let rows = || get(&node, Site::ADMIN, &format!("~/conversations/{}/messages", text(&session["conversation"])))["items"].take();
     let before = rows();
     let kinds: Vec<_> = before.as_array().expect("items").iter().map(|row| text(&row["item"])).collect();
     assert_eq!(kinds, ["other", "began", "queued", "in_reply_to", "from_customer"]);

@@ -42,7 +42,7 @@ fn configured(dir: &Path) -> std::path::PathBuf {
 async fn alerts(node: &Node, page: &WebClient, count: usize) -> BTreeSet<(String, String)> {
     let until = Instant::now() + Duration::from_secs(30);
     loop {
-        let items = node.get(&format!("/v1/tenants/1/conversations/{}/transcript", page.conversation())).json();
+        let items = node.get(&format!("/v1/tenants/1/conversations/{}/messages", page.conversation())).json();
         let items = items["items"].as_array().expect("items").clone();
         let flagged = items.iter().filter(|item| item["item"] == "flagged");
         let found: Vec<_> = flagged.map(|item| (item["rule"].to_string(), item["messages"].to_string())).collect();

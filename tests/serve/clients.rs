@@ -1,7 +1,5 @@
 //! Clients generated from the OpenAPI document, against a real node. Their programs are in `clients/`.
 
-mod compat;
-
 use super::configured::Site;
 use super::proxy::{TLS, site_with};
 use crate::support::nginx::{EXAMPLE, Nginx};

@@ -300,12 +300,12 @@ async fn an_agent_picks_from_the_list_and_a_supervisor_reassigns_over_the_api() 
     }
     sees(&mut lin, DeskEvent::ListChanged("unassigned".into())).await;
     assert_eq!(list_page(&wang, "unassigned", None).await["total"], 0, "Wang lacks the skill");
-    let first = done(&node, ADMIN, "GET", "seats/1/conversations?list=unassigned&max=2", Value::Null).await;
-    let rest = list_page(&lin, "unassigned", first["next"].as_str()).await;
+    let first = done(&node, ADMIN, "GET", "seats/1/conversations?list=unassigned&limit=2", Value::Null).await;
+    let rest = list_page(&lin, "unassigned", first["next_cursor"].as_str()).await;
     let rows = [&first, &rest].into_iter().flat_map(|page| page["conversations"].as_array().expect("rows"));
     let listed: Vec<_> = rows.map(|row| row["conversation"].as_str().expect("an id")).collect();
     assert_eq!(listed, pages[..3].iter().map(WebClient::conversation).collect::<Vec<_>>(), "a live queue is not listed");
-    assert_eq!(json!([first["total"], rest["next"]]), json!([3, null]));
+    assert_eq!(json!([first["total"], rest["next_cursor"]]), json!([3, null]));
 
     soon("pick", lin.pick(listed[2])).await;
     let claim = returned(&mut lin).await;
@@ -315,11 +315,11 @@ async fn an_agent_picks_from_the_list_and_a_supervisor_reassigns_over_the_api() 
         let node = &node;
         async move { call(node, ADMIN, "POST", &format!("seats/{seat}/commands"), body).await.0 }
     };
-    for wrong in ["tomorrow", "2001-01-01T00:00:00Z", "9000-01-01T00:00:00Z"] {
-        assert_eq!(command(1, json!({ "act": "snooze", "claim": id, "until": wrong })).await, 422, "{wrong}");
+    for wrong in [json!("tomorrow"), json!(978_307_200_000_u64), json!(32_472_144_000_000_u64)] {
+        assert_eq!(command(1, json!({ "act": "snooze", "claim": id, "until_ms": wrong })).await, 422, "{wrong}");
     }
     let tomorrow = jiff::Timestamp::now() + jiff::SignedDuration::from_hours(24);
-    assert_eq!(command(1, json!({ "act": "snooze", "claim": id, "until": tomorrow.to_string() })).await, 200);
+    assert_eq!(command(1, json!({ "act": "snooze", "claim": id, "until_ms": tomorrow.as_millisecond() })).await, 200);
     assert_eq!(command(2, json!({ "act": "assign", "conversation": claim.conversation })).await, 200);
     let kept = has_status(&node, &claim, "snoozed").await;
     assert_eq!(json!([kept["assignee"], kept["until_ms"]]), json!(["2", tomorrow.as_millisecond()]));

@@ -18,7 +18,7 @@ async fn told(page: &mut WebClient) -> ItemSeen {
 }
 
 fn transcript(node: &Node, page: &WebClient) -> Vec<Value> {
-    let items = node.get(&format!("/v1/tenants/1/conversations/{}/transcript", page.conversation())).json();
+    let items = node.get(&format!("/v1/tenants/1/conversations/{}/messages", page.conversation())).json();
     items["items"].as_array().expect("items").clone()
 }
 

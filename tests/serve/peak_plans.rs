@@ -114,7 +114,7 @@ async fn read_back(archive: &Path) {
     let contacts = get(&node, "/v1/tenants/1/contacts");
     let offers = |contact: &Value| {
         let id = contact["conversation"].as_str().expect("an id");
-        let transcript = get(&node, &format!("/v1/tenants/1/conversations/{id}/transcript"));
+        let transcript = get(&node, &format!("/v1/tenants/1/conversations/{id}/messages"));
         transcript["items"].as_array().expect("items").iter().find_map(|item| item.get("offers").cloned())
     };
     let offers: Vec<_> = contacts["contacts"].as_array().expect("contacts").iter().filter_map(offers).collect();

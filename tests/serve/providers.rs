@@ -98,7 +98,7 @@ async fn a_wechat_customer_gets_a_peak_plans_offer_and_accepts_it() {
     assert!(tokio::time::timeout(PATIENCE, told(2)).await.expect("the confirmation").contains("您的位置会保留"));
     let contacts = node.get("/v1/tenants/1/contacts").json();
     let conversation = contacts["contacts"][1]["conversation"].as_str().expect("the second contact");
-    assert!(node.get(&format!("/v1/tenants/1/conversations/{conversation}/transcript")).text.contains("callback_asked"));
+    assert!(node.get(&format!("/v1/tenants/1/conversations/{conversation}/messages")).text.contains("callback_asked"));
     assert!(platform.phone("ann").await.is_empty(), "the first customer met a free agent");
 }
 

@@ -131,7 +131,7 @@ async fn only_the_owner_and_the_tab_that_consented_exchange_descriptions_until_a
     let expected =
         ["requested agent", "accepted customer", "ended reassigned", "requested customer", "accepted agent", "ended closed"];
     assert_eq!(events(&customer), expected);
-    let path = format!("/v1/tenants/1/conversations/{}/transcript", page.conversation());
+    let path = format!("/v1/tenants/1/conversations/{}/messages", page.conversation());
     let text = node.admin_request("GET", &path, Site::ADMIN, "", "").text;
     assert!(text.contains("The customer consented") && !text.contains("192.0.2.7"), "{text}");
 }

@@ -88,7 +88,7 @@ async fn a_visitor_who_signs_in_keeps_the_chat_and_nobody_else_gets_it() {
     assert_eq!(anonymous_items, json!([]));
     assert_eq!(bens, json!([{ "type": "item", "n": 1, "at": bens[0]["at"], "kind": "other" }]), "only his own verified id");
     assert_eq!(signed_in(&node, "anna", &Value::Null)["conversation"], *conversation);
-    let transcript = format!("~/conversations/{}/transcript", text(conversation));
+    let transcript = format!("~/conversations/{}/messages", text(conversation));
     let rows = get(&node, Site::ADMIN, &transcript);
     let sign_ins = rows["items"].as_array().expect("items").iter().filter(|row| row["item"] == "signed_in");
     assert_eq!(sign_ins.map(|row| &row["text"]).collect::<Vec<_>>(), ["anna"]);

@@ -342,13 +342,13 @@ pub fn logged(customers: u32, read: impl Fn(&str) -> Value) -> Vec<String> {
     let mut logged = Vec::new();
     for customer in 0..customers {
         let id = conversation(AccountId(20), &format!("c{customer}"));
-        let mut after = 0;
+        let mut after = 0_u32;
         loop {
-            let page = read(&format!("/v1/tenants/1/conversations/{:032x}/messages?after={after}&max=500", id.0));
+            let page = read(&format!("/v1/tenants/1/conversations/{:032x}/messages?after={after}&limit=500", id.0));
             let items = page["items"].as_array().expect("items").iter().filter(|item| item["item"] == "from_customer");
             logged.extend(items.map(|item| item["text"].as_str().expect("text").to_owned()));
-            match page["next"].as_u64() {
-                Some(next) => after = next,
+            match page["next_cursor"].as_str() {
+                Some(next) => after = next.parse().expect("an item's number"),
                 None => break,
             }
         }

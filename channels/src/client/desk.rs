@@ -390,7 +390,7 @@ impl DeskClient {
     /// # Errors
     /// As [`Self::ready`].
     pub async fn list(&self, list: &str, after: Option<&str>) -> Result<String, ClientError> {
-        let after = after.map(|after| format!("&after={after}")).unwrap_or_default();
+        let after = after.map(|after| format!("&cursor={after}")).unwrap_or_default();
         self.read(&format!("conversations?list={list}{after}")).await.map(|page| page.to_string())
     }
 
@@ -399,7 +399,7 @@ impl DeskClient {
     /// # Errors
     /// As [`Self::ready`].
     pub async fn transcript(&self, conversation: &str, after: u32) -> Result<Vec<ItemSeen>, ClientError> {
-        let page = self.read(&format!("history?conversation={conversation}&of={conversation}&after={after}")).await?;
+        let page = self.read(&format!("history?conversation={conversation}&of={conversation}&cursor={after}")).await?;
         Ok(page["items"].as_array().into_iter().flatten().map(ItemSeen::from).collect())
     }
 

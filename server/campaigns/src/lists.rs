@@ -40,7 +40,8 @@ struct CampaignRows {
     rows: Vec<RowView>,
     /// How many pass the filter, on all pages.
     total: usize,
-    /// The `after` of the next page.
+    /// The `after` of the next page. The API returns it as `next_cursor`.
+    #[schema(ignore)]
     next: Option<u32>,
 }
 
@@ -76,8 +77,6 @@ struct DoNotCallEntry {
     #[schema(value_type = Option<String>)]
     scope: Option<Scope>,
     added_at_ms: Option<u64>,
-    /// The earlier name of `added_at_ms`.
-    added_at: Option<u64>,
 }
 
 pub(super) fn operations() -> Vec<Route<Lists>> {
@@ -253,8 +252,8 @@ async fn import(lists: Arc<Lists>, request: Request, Upload(file): Upload) -> Re
 async fn check(lists: Arc<Lists>, request: Request, body: DoNotCallAddress) -> Result<DoNotCallEntry> {
     let address = lists.address(&request, body)?;
     let (scope, entry) = lists.store.read(request.tenant).await?.do_not_call.scoped_entry(&address)?.unzip();
-    let (source, added_at) = entry.unzip();
-    Ok(DoNotCallEntry { address, listed: source.is_some(), source, scope, added_at_ms: added_at, added_at })
+    let (source, added_at_ms) = entry.unzip();
+    Ok(DoNotCallEntry { address, listed: source.is_some(), source, scope, added_at_ms })
 }
 
 async fn remove(lists: Arc<Lists>, request: Request, body: DoNotCallAddress) -> Result<NoContent> {

@@ -29,7 +29,7 @@ pub(super) struct Routes {
     pub(super) epoch: Arc<dyn Fn() -> u64 + Send + Sync>,
 }
 
-/// A campaign. `created_at`, `started_at` and `ended_at` are the earlier names of the fields that end in `_ms`.
+/// A campaign.
 #[derive(Serialize, ToSchema)]
 #[schema(as = Campaign)]
 struct View {
@@ -43,11 +43,8 @@ struct View {
     register: Register,
     /// The number of its account; null if that was deleted.
     account_id: Option<u32>,
-    created_at: u64,
     created_at_ms: u64,
-    started_at: Option<u64>,
     started_at_ms: Option<u64>,
-    ended_at: Option<u64>,
     ended_at_ms: Option<u64>,
     counts: Counts,
     live: Live,
@@ -94,12 +91,6 @@ struct SentView {
     _state: Option<IgnoredAny>,
     #[serde(rename = "account_id")]
     _account_id: Option<IgnoredAny>,
-    #[serde(rename = "created_at")]
-    _created_at: Option<IgnoredAny>,
-    #[serde(rename = "started_at")]
-    _started_at: Option<IgnoredAny>,
-    #[serde(rename = "ended_at")]
-    _ended_at: Option<IgnoredAny>,
     #[serde(rename = "created_at_ms")]
     _created_at_ms: Option<IgnoredAny>,
     #[serde(rename = "started_at_ms")]
@@ -236,11 +227,8 @@ impl Routes {
             settings,
             register: campaign.register,
             account_id: account.map(|account| account.id.0),
-            created_at,
             created_at_ms: created_at,
-            started_at,
             started_at_ms: started_at,
-            ended_at,
             ended_at_ms: ended_at,
             counts,
             live,

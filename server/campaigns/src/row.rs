@@ -84,8 +84,8 @@ pub(crate) struct NewRow {
     pub(crate) consent: Option<Consent>,
     /// The customer said no: the row ends as `no_consent`, whatever the rules require.
     pub(crate) consent_refused: bool,
-    /// The earliest time of an attempt, in milliseconds since 1970. A request may name it `not_before_ms`.
-    #[serde(alias = "not_before_ms")]
+    /// The earliest time of an attempt, in milliseconds since 1970.
+    #[serde(rename = "not_before_ms")]
     pub(crate) not_before: u64,
 }
 

@@ -5,7 +5,7 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use utoipa::ToSchema;
 
-/// A row of a campaign. `added_at`, `ended_at` and `not_before` are the earlier names of the fields that end in `_ms`.
+/// A row of a campaign.
 #[derive(Serialize, ToSchema)]
 #[schema(as = CampaignRow)]
 pub(crate) struct RowView {
@@ -21,11 +21,8 @@ pub(crate) struct RowView {
     consent: Option<Consent>,
     /// The conversation whose end made a trigger add it.
     source_conversation: Option<String>,
-    added_at: u64,
     added_at_ms: u64,
-    ended_at: Option<u64>,
     ended_at_ms: Option<u64>,
-    not_before: u64,
     not_before_ms: u64,
     /// Those that have ended.
     attempts: Vec<AttemptView>,
@@ -40,9 +37,7 @@ struct AttemptView {
     number: u32,
     /// Which of the row's addresses, from 0.
     address: u8,
-    started_at: u64,
     started_at_ms: u64,
-    ended_at: u64,
     ended_at_ms: u64,
     result: Outcome,
     /// 32 hexadecimal digits.
@@ -67,11 +62,8 @@ impl From<&Row> for RowView {
             zone: row.zone,
             consent: row.consent,
             source_conversation: row.source_conversation,
-            added_at: row.added_at,
             added_at_ms: row.added_at,
-            ended_at: row.ended_at,
             ended_at_ms: row.ended_at,
-            not_before: row.not_before,
             not_before_ms: row.not_before,
             attempts: row.attempts.into_iter().map(AttemptView::from).collect(),
             answers: row.answers,
@@ -84,9 +76,7 @@ impl From<Attempt> for AttemptView {
         Self {
             number: attempt.number,
             address: attempt.address,
-            started_at: attempt.started_at,
             started_at_ms: attempt.started_at,
-            ended_at: attempt.ended_at,
             ended_at_ms: attempt.ended_at,
             result: attempt.result,
             conversation: attempt.conversation,

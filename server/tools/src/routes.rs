@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use tidegate_feature::internal::{Access, Paging, Reply, Request as Sent, Route, RouteGroup, path_parameter};
+use tidegate_feature::internal::{Access, Reply, Request as Sent, Route, RouteGroup, path_parameter};
 use tidegate_http::Problem;
 use tidegate_http::schema::{any_text, extensible, integer, object, or_null, pattern, words};
 use tidegate_model::output::Item;
@@ -75,6 +75,8 @@ struct ToolCallList {
     of: usize,
     /// Whether the tenant has a tool that writes, or has ever used one.
     in_use: bool,
+    /// Pass as `cursor` to get the next page; null at the end.
+    next_cursor: Option<String>,
 }
 
 /// One write. Times are milliseconds since the Unix epoch.
@@ -139,10 +141,8 @@ pub(crate) fn all() -> RouteGroup<Tools> {
         Route::new("GET", "/v1/tenants/{tenant}/tool-calls", Access::Permission(Permission::ReadTranscripts), calls)
             .named("tools", "listToolCalls", "List writes, or those that wait for a supervisor")
             .query("view", words(&["all", "waiting"]), "`all`, the default, has the newest first; `waiting` the oldest.")
-            .query("offset", integer(0, Row::COUNT_MAX as u64), "How many to skip.")
-            .query("max", integer(0, PAGE_MAX as u64), "How many to return. The default is 50.")
-            .query("limit", integer(1, PAGE_MAX as u64), "Maximum number of rows. The response then has `next_cursor`.")
-            .paged_by(Paging::Offset("calls"))
+            .query("limit", integer(1, PAGE_MAX as u64), "Maximum number of rows; 50 by default.")
+            .query("cursor", any_text(), "The `next_cursor` of the previous page.")
             .described(|operation| operation.answers::<ToolCallList>(200, "The writes.")),
         decision(Action::Approve, "/v1/tenants/{tenant}/tool-calls/{call}/approve")
             .named("tools", "approveToolCall", "Approve a write, which is then sent")
@@ -214,17 +214,17 @@ impl Tools {
     }
 
     async fn calls(self: &Arc<Self>, request: &Sent) -> Result<ToolCallList, Problem> {
-        let number = |name: &str, default: usize, most: usize| {
-            let given = request.parameter(name).map_or(Some(default), |text| text.parse().ok());
-            given.filter(|given| *given <= most).ok_or_else(|| Problem::parameter(name, format!("must be 0 to {most}")))
-        };
+        let number = |name: &str, default: usize| request.parameter(name).map_or(Some(default), |text| text.parse().ok());
+        let offset = number("cursor", 0).filter(|offset| *offset <= Row::COUNT_MAX);
+        let offset = offset.ok_or_else(|| Problem::parameter("cursor", "expected the `next_cursor` of the previous page"))?;
+        let max = number("limit", PAGE_MAX).filter(|max| (1..=PAGE_MAX).contains(max));
+        let max = max.ok_or_else(|| Problem::parameter("limit", format!("must be 1 to {PAGE_MAX}")))?;
         let is_waiting = match request.parameter("view") {
             None | Some("all") => false,
             Some("waiting") => true,
             Some(_) => return Err(Problem::parameter("view", "must be all or waiting")),
         };
-        let list =
-            Request::List { is_waiting, offset: number("offset", 0, Row::COUNT_MAX)?, max: number("max", PAGE_MAX, PAGE_MAX)? };
+        let list = Request::List { is_waiting, offset, max };
         if !self.has_writes(request.tenant) {
             return Ok(ToolCallList::default());
         }
@@ -235,7 +235,9 @@ impl Tools {
         for row in rows {
             calls.push(self.shown(request.tenant, row).await);
         }
-        Ok(ToolCallList { calls, waiting, total, of: if is_waiting { waiting } else { total }, in_use: true })
+        let of = if is_waiting { waiting } else { total };
+        let next_cursor = (offset + max < of).then(|| (offset + max).to_string());
+        Ok(ToolCallList { calls, waiting, total, of, in_use: true, next_cursor })
     }
 
     async fn decide(self: &Arc<Self>, action: Action, request: &Sent) -> Result<ToolCall, Problem> {

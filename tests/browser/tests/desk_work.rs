@@ -223,7 +223,7 @@ async fn pasted_and_dropped_files_are_previewed_and_go_only_with_send() {
     browser.type_keys(ENTER).await;
     browser.until(&format!("{} && document.querySelector('.log .mine img')?.naturalWidth === 1", says(".log", "order.txt"))).await;
     browser.until("!document.querySelector('.tray, .pending')").await;
-    let page = node.ask(&format!("/v1/tenants/1/conversations/{ann}/transcript")).await;
+    let page = node.ask(&format!("/v1/tenants/1/conversations/{ann}/messages")).await;
     let sent = page["items"].as_array().expect("items").iter().filter(|item| item["item"] == "from_seat");
     let sent: Vec<_> = sent.map(|item| item["file"]["name"].as_str().or(item["text"].as_str())).collect();
     assert_eq!(sent, ["Here📦😀 it is", "label.png", "order.txt"].map(Some));

@@ -44,7 +44,7 @@ pub async fn shown(browser: &Browser) -> Vec<(u64, String, String)> {
 
 /// The same of the node's transcript.
 pub async fn told(node: &Node, conversation: &str) -> Vec<(u64, String, String)> {
-    let page = node.ask(&format!("/v1/tenants/1/conversations/{conversation}/transcript?max=1000")).await;
+    let page = node.ask(&format!("/v1/tenants/1/conversations/{conversation}/messages?limit=1000")).await;
     let kind = |row: &Value| match row["item"].as_str() {
         Some("from_customer") => Some("customer"),
         Some("from_seat") => Some("agent"),

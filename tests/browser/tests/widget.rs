@@ -93,7 +93,7 @@ async fn rows(node: &Node, item: &str, count: usize) -> Vec<Value> {
     loop {
         let contacts = node.ask("/v1/tenants/1/contacts").await;
         let conversation = contacts["contacts"][0]["conversation"].as_str().unwrap_or("0");
-        let page = node.ask(&format!("/v1/tenants/1/conversations/{conversation}/transcript")).await;
+        let page = node.ask(&format!("/v1/tenants/1/conversations/{conversation}/messages")).await;
         let rows: Vec<_> = page["items"].as_array().into_iter().flatten().filter(|row| row["item"] == item).cloned().collect();
         if rows.len() >= count {
             return rows;

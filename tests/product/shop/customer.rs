@@ -91,7 +91,7 @@ impl Customer {
 
     /// What staff see of the conversation after an item.
     pub(super) fn transcript(&self, site: &Site, after: u64) -> Checked<Value> {
-        let path = format!("/v1/tenants/1/conversations/{}/transcript?after={after}&max=1000", self.conversation);
+        let path = format!("/v1/tenants/1/conversations/{}/messages?after={after}&limit=1000", self.conversation);
         Ok(site.get(ADMIN, &path)?["items"].take())
     }
 

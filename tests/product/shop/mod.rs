@@ -120,7 +120,7 @@ fn erase_half(site: &Site, customers: &[Customer]) -> Checked {
         let path = format!("/v1/tenants/1/customers/{}/erase", customer.conversation);
         site.demand(ADMIN, "POST", &path, json!({ "cancel_contacts": true }))?;
     }
-    let pages = [0, 50, 100].map(|offset| site.get(ADMIN, &format!("/v1/tenants/1/tool-calls?offset={offset}")));
+    let pages = [0, 50, 100].map(|offset| site.get(ADMIN, &format!("/v1/tenants/1/tool-calls?cursor={offset}")));
     let calls = json!(pages.into_iter().collect::<Checked<Vec<_>>>()?).to_string();
     for customer in erased {
         let places = format!("{} {} {calls}", customer.transcript(site, 0)?, page(site, &customer.token)?);

@@ -145,13 +145,15 @@ impl Office {
 
     /// The rows of one of an agent's lists.
     pub(super) fn listed(&self, seat: u32, name: &str) -> Checked<Vec<Value>> {
-        let page = self.site.get(self.desk_token(seat), &format!("/v1/desk/conversations?list={name}&max=200"))?;
+        let page = self.site.get(self.desk_token(seat), &format!("/v1/desk/conversations?list={name}&limit=200"))?;
         Ok(list(&page["conversations"]).to_vec())
     }
 
     /// All that a row shows when it is opened.
     pub(super) fn screen(&self, row: &Value) -> Checked<String> {
-        Ok(self.admin("GET", &format!("conversations/{}/messages?max=1000", text(&row["conversation"])), Value::Null)?.to_string())
+        Ok(self
+            .admin("GET", &format!("conversations/{}/messages?limit=1000", text(&row["conversation"])), Value::Null)?
+            .to_string())
     }
 
     /// Whether a text is on a customer's page or in their mailbox.

@@ -66,7 +66,7 @@ impl Customer {
     }
 
     pub(crate) fn transcript(&self, node: &Node) -> Value {
-        get(node, Site::ADMIN, &format!("~/conversations/{}/transcript?max=1000", self.conversation))["items"].take()
+        get(node, Site::ADMIN, &format!("~/conversations/{}/messages?limit=1000", self.conversation))["items"].take()
     }
 
     /// Waits until the contact waits for a person. Returns the reason, the queue and the class.

@@ -65,7 +65,7 @@ impl Account {
     }
 
     fn facts(&self, customer: &str) -> Vec<Value> {
-        let path = format!("~/conversations/{:032x}/transcript?max=1000", conversation(AccountId(20), customer).0);
+        let path = format!("~/conversations/{:032x}/messages?limit=1000", conversation(AccountId(20), customer).0);
         let items = get(&self.node, Site::ADMIN, &path)["items"].take();
         items.as_array().expect("items").iter().filter_map(|item| item.get("fact").cloned()).collect()
     }

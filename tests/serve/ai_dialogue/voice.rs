@@ -66,7 +66,7 @@ impl Setup {
 }
 
 fn rows(node: &Node, who: &str) -> Vec<Value> {
-    let path = format!("~/conversations/{:032x}/transcript?max=1000", conversation(AccountId(20), who).0);
+    let path = format!("~/conversations/{:032x}/messages?limit=1000", conversation(AccountId(20), who).0);
     let answer = crate::serve::workplace::ask(node, Site::ADMIN, "GET", &path, Value::Null);
     answer.json()["items"].as_array().cloned().unwrap_or_default()
 }

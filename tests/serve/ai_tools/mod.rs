@@ -100,7 +100,7 @@ async fn an_mcp_shop_refunds_only_what_is_confirmed_and_approved() {
     assert_eq!(shop.paid(), ["A1001", "W1000", "A1002"]);
     assert_eq!((shop.requests().len(), text(&shop.requests()[0]["idempotency_key"])), (3, small));
 
-    let transcript = get(&node, ADMIN, &format!("~/conversations/{}/transcript?max=1000", wei.conversation)).to_string();
+    let transcript = get(&node, ADMIN, &format!("~/conversations/{}/messages?limit=1000", wei.conversation)).to_string();
     assert!(transcript.contains("Refund: approved (sam)") && !transcript.contains("margin"), "{transcript}");
     let audit = get(&node, ADMIN, "~/audit").to_string();
     assert!(
@@ -155,7 +155,7 @@ async fn a_crash_after_the_shops_commit_pays_once() {
 
     // An erasure takes the arguments, so nothing can be sent.
     assert_eq!(post(&node, ADMIN, &format!("~/conversations/{}/erase", asked.conversation), json!({})).status, 200);
-    let newest = || get(&node, ADMIN, "~/tool-calls?max=1")["calls"][0].take();
+    let newest = || get(&node, ADMIN, "~/tool-calls?limit=1")["calls"][0].take();
     assert_eq!(json!([newest()["erased"], newest()["proposal"]]), json!([true, null]));
     until("the cancellation", || (newest()["state"] == "cancelled").then_some(()));
     assert_eq!(decide(&node, ADMIN, &text(&newest()["call"]), "approve").status, 409);

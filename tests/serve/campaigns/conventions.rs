@@ -27,8 +27,8 @@ fn a_campaign_is_changed_only_as_it_was_read() {
     let mut current = api.get(&campaign);
     assert_eq!(current["settings"]["name"], "June");
     current["colour"] = json!("red");
-    let refused = send(request("PUT").json(&current)).problem(422, "bad-field");
-    assert_eq!([&refused["subtype"], &refused["field"]], ["/problems/unknown-field", "/colour"]);
+    let refused = send(request("PUT").json(&current)).problem(422, "unknown-field");
+    assert_eq!(refused["field"], "/colour");
 
     let line = &api.get("campaign-options")["accounts"][0];
     let mut by_number = notice("August", json!({}));
@@ -37,11 +37,11 @@ fn a_campaign_is_changed_only_as_it_was_read() {
     by_number["account"] = json!(line["account_id"].to_string());
     let changed = send(request("PUT").json(&by_number)).good(200);
     assert_eq!([&changed["settings"]["account"], &changed["account_id"]], [&json!("hotline"), &line["account_id"]]);
-    assert!(changed["created_at_ms"].is_u64() && changed["created_at_ms"] == changed["created_at"], "{changed}");
+    assert!(changed["created_at_ms"].is_u64(), "{changed}");
 
     api.ok("POST", &format!("{campaign}/rows"), json!({ "rows": [{ "addresses": [number(2)], "not_before_ms": 5 }] }));
     let row = api.get(&format!("{campaign}/rows/2"));
-    assert_eq!([&row["not_before_ms"], &row["added_at_ms"]], [&json!(5), &row["added_at"]]);
+    assert!(row["not_before_ms"] == 5 && row["added_at_ms"].is_u64(), "{row}");
 }
 
 #[test]

@@ -143,13 +143,13 @@ fn lists_are_read_as_people_save_them() {
     assert_eq!(each(&each(&rows, "consent"), "source"), json!(["contract", null, null]));
 
     for (query, expected) in [
-        ("limit=2", json!([[1, 2], 2])),
+        ("limit=2", json!([[1, 2], "2"])),
         ("limit=2&after=2", json!([[3], null])),
         ("result=no_consent", json!([[2], null])),
         ("status=pending&search=137-0013-7000", json!([[1], null])),
     ] {
         let page = api.get(&format!("{campaign}/rows?{query}"));
-        assert_eq!(json!([each(&page["rows"], "number"), page["next"]]), expected, "{query}");
+        assert_eq!(json!([each(&page["rows"], "number"), page["next_cursor"]]), expected, "{query}");
     }
     let export = api.ask("GET", &format!("{campaign}/export?status=pending"), Value::Null).text;
     assert!(export.contains(",'=1+1") && export.contains(",'+8613400134000,") && export.lines().count() == 3, "{export}");

@@ -29,7 +29,7 @@ fn only_permitted_rows_are_dialled_and_a_stop_ends_the_rest() {
     api.ok("POST", "do-not-call", json!({ "addresses": [number(3)] }));
     api.act(&campaign, "start");
     api.until(&campaign, |it| it["counts"]["pending"] == 1);
-    assert!(idles(&api, &campaign, "outside_hours")["live"]["idle"]["until"].is_u64());
+    assert!(idles(&api, &campaign, "outside_hours")["live"]["idle"]["until_ms"].is_u64());
     api.act(&campaign, "stop");
     assert_eq!(results(&api, &campaign), ["busy", "cancelled", "do_not_call", "no_consent", "busy", "invalid"]);
     assert_eq!([1, 2, 3, 4, 5, 6].map(|row| trunk.calls_to(row)), [3, 0, 0, 0, 1, 2]);

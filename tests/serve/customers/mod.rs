@@ -94,10 +94,10 @@ fn a_record_is_normalised_found_and_edited_and_never_stored_in_clear() {
         assert_eq!(listed(&node, query), json!([wei]), "{query}");
     }
     assert_eq!((listed(&node, "email=wei.z@example.com"), read(&node, "/user-4711")), (json!([]), first.clone()));
-    let page = read(&node, "?max=1");
+    let page = read(&node, "?limit=1");
     assert_eq!(column(&page["customers"], "id"), json!([ann]));
-    let page = read(&node, &format!("?max=1&after={}", text(&page["next"])));
-    assert_eq!((&page["customers"][0], &page["next"]), (&first, &Value::Null));
+    let page = read(&node, &format!("?limit=1&cursor={}", text(&page["next_cursor"])));
+    assert_eq!((&page["customers"][0], &page["next_cursor"]), (&first, &Value::Null));
 
     for (body, field) in [
         (json!({ "phones": ["020 7946 0999"] }), "/phones/0"),
@@ -157,8 +157,8 @@ fn a_merge_joins_histories_and_undoing_it_restores_the_directory() {
     {
         assert_eq!(column(&get(&node, ADMIN, &format!("~/history?customer={customer}"))["contacts"], "contact"), expected);
     }
-    let next = text(&read(&node, "/wei/contacts?max=3")["next"]);
-    assert_eq!(column(&read(&node, &format!("/wei/contacts?after={next}"))["contacts"], "contact"), json!(["1"]));
+    let next = text(&read(&node, "/wei/contacts?limit=3")["next_cursor"]);
+    assert_eq!(column(&read(&node, &format!("/wei/contacts?cursor={next}"))["contacts"], "contact"), json!(["1"]));
 
     change(&node, "DELETE", "work/merge", Value::Null);
     assert_eq!(everything(), between);
@@ -303,7 +303,7 @@ fn customers_are_listed_by_the_time_of_their_last_change() {
     change(&node, "PUT", "cy/block", Value::Null);
     change(&node, "PATCH", "ann", json!({ "name": "Ann" }));
     assert_eq!(listed(&node, &format!("changed_since_ms={since}")), json!([cy, ann]));
-    let page = read(&node, "?changed_since_ms=0&max=2");
+    let page = read(&node, "?changed_since_ms=0&limit=2");
     assert_eq!(column(&page["customers"], "id"), json!([bo, cy]));
-    assert_eq!(listed(&node, &format!("changed_since_ms=0&after={}", text(&page["next"]))), json!([ann]));
+    assert_eq!(listed(&node, &format!("changed_since_ms=0&cursor={}", text(&page["next_cursor"]))), json!([ann]));
 }

@@ -39,10 +39,10 @@ async fn calls_are_listed_and_their_numbers_are_erased_and_expire(centre: Centre
         phone.hangs_up();
         until("the record", || column(base, "", "from").get(at - 1).cloned());
     }
-    let after = format!("after={}", get(base, "calls?max=2")["next"].as_str().expect("a next page"));
+    let after = format!("after={}", get(base, "calls?limit=2")["next"].as_str().expect("a next page"));
     let conversation = column(base, &after, "conversation")[0].as_str().expect("an id").to_owned();
     for (query, contacts) in [
-        ("max=2", &["3", "2"][..]),
+        ("limit=2", &["3", "2"][..]),
         (&after, &["1"]),
         (&format!("conversation={conversation}"), &["1"]),
         ("number=%2B1+555-7772", &["2"]),
@@ -55,7 +55,7 @@ async fn calls_are_listed_and_their_numbers_are_erased_and_expire(centre: Centre
     for query in ["channel=shop", "trunk=x", "cause=busy", "direction=web", "to=2020-01-01", "from=2099-01-01", "agent=1"] {
         assert_eq!(column(base, query, "contact"), json!([]), "{query}");
     }
-    let file = ask(base, Site::ADMIN, "calls?format=csv&max=1").text;
+    let file = ask(base, Site::ADMIN, "calls?format=csv&limit=1").text;
     assert!(
         file.lines().count() == 4 && file.contains(",inbound,'+15557772,15550100,hotline,") && file.contains(",'+2@test,"),
         "{file}"

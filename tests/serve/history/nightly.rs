@@ -35,7 +35,7 @@ async fn the_first_transcript_is_whole_after_three_times_the_retained_log() {
     stream::iter(1..=(3 << 30) / (MESSAGES * body.len() as u128)).for_each_concurrent(128, visit).await;
     // The log goes only behind the history, at the next snapshots.
     for _ in 0..2 {
-        while super::ask(base, super::Site::ADMIN, "history?max=1").json()["current"] != true {}
+        while super::ask(base, super::Site::ADMIN, "history?limit=1").json()["current"] != true {}
         serve(&mut customer(base).await, &mut lin(&server).await, "later").await;
         let (cell, applied) = (server.cells.first().cell(), server.cells.first().cell().applied());
         cell.request_snapshot();

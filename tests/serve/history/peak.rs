@@ -44,7 +44,7 @@ async fn a_search_says_what_it_may_miss_until_the_index_has_caught_up(centre: Ce
         assert_eq!(page["unindexed"].as_u64().is_some_and(|count| (1..=QUEUED + 1).contains(&count)), page["indexing"] == true);
         json!([page["contacts"].as_array().map(Vec::len), page["indexing"]])
     };
-    assert_eq!([search("q=kettle"), search("outcome=served")], [json!([0, true]), json!([1, null])]);
+    assert_eq!([search("q=kettle"), search("exit=served")], [json!([0, true]), json!([1, null])]);
     until("the backlog to be counted", || (backlog() > 0).then_some(()));
 
     hog.abort();

@@ -53,18 +53,21 @@ async fn contacts_are_found_by_words_and_filters(centre: Centre) {
         ("agent=2", &[]),
         ("q=refund&direction=inbound", &[4, 2, 1]),
         ("direction=outbound", &[]),
-        ("outcome=missed", &[]),
-        ("outcome=abandoned_waiting&channel=shop", &[1]),
+        ("exit=missed", &[]),
+        ("exit=abandoned_waiting&channel=shop", &[1]),
         ("to=2020-01-01", &[]),
         (&format!("conversation={}", page.conversation()), &[4, 2]),
-        ("q=refund&max=2", &[4, 2]),
-        ("q=refund&max=2&after=2", &[1]),
+        ("q=refund&limit=2", &[4, 2]),
+        ("q=refund&limit=2&cursor=2", &[1]),
     ] {
         assert_eq!(found(base, query), contacts, "{query}");
     }
-    let first = get(base, "history?q=refund&max=2");
-    assert_eq!((&first["next"], &first["contacts"][1]["snippet"]["text"]), (&json!("2"), &json!("Was order Ａ-1234 refunded?")));
-    assert_eq!(get(base, "history?q=refund&max=2&after=2")["next"], json!(null));
+    let first = get(base, "history?q=refund&limit=2");
+    assert_eq!(
+        (&first["next_cursor"], &first["contacts"][1]["snippet"]["text"]),
+        (&json!("2"), &json!("Was order Ａ-1234 refunded?"))
+    );
+    assert_eq!(get(base, "history?q=refund&limit=2&cursor=2")["next_cursor"], json!(null));
     let began = jiff::Timestamp::from_millisecond(get(base, "history/3")["began_ms"].as_i64().expect("a time")).expect("a time");
     assert_eq!([found(base, &format!("from={began}")), found(base, &format!("to={began}"))], [[4, 3], [2, 1]]);
     assert_eq!(texts(&get(base, "history/4")), ["退货 and refunds", "Noted"]);
@@ -76,12 +79,12 @@ async fn contacts_are_found_by_words_and_filters(centre: Centre) {
         ask(base, planner, path).problem(403, "forbidden");
     }
     let record = ask(base, planner, "history/4").json();
-    assert!(record["outcome"] == "served" && record.get("items").is_none(), "{record}");
+    assert!(record["exit"] == "served" && record.get("items").is_none(), "{record}");
 
     // The audit has who searched, and not for what.
     let audit =
         Answer::of(base.trim_start_matches("http://"), "GET", "/v1/audit?limit=500", Site::ADMIN, "", "").json().to_string();
-    assert!(["history.search", "history.read", "q=…&max=2"].iter().all(|part| audit.contains(part)), "{audit}");
+    assert!(["history.search", "history.read", "q=…&limit=2"].iter().all(|part| audit.contains(part)), "{audit}");
     assert!(!audit.to_lowercase().contains("refund"), "{audit}");
 }
 

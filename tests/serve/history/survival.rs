@@ -103,7 +103,7 @@ async fn the_first_transcript_outlives_the_log_and_an_upgrade_backfills_it(centr
     assert_eq!(found(&node.base(), "q=late reply"), [1]);
     let mut waiting = soon("a page", WebClient::connect(&node.base(), others[1].token(), 0)).await;
     soon("leave", waiting.leave()).await;
-    assert_eq!(fields(&get(&node.base(), "history/3"), ["outcome", "channel"]), json!(["abandoned_waiting", "shop"]));
+    assert_eq!(fields(&get(&node.base(), "history/3"), ["exit", "channel"]), json!(["abandoned_waiting", "shop"]));
 }
 
 async fn serve_some(node: &Node, count: usize) -> DeskClient {

@@ -84,9 +84,9 @@ pub fn metrics_of_a_mailbox() -> String {
 pub fn rows(get: impl Fn(&str) -> Value, path: &str, key: &str) -> Vec<Value> {
     let (mut all, mut after) = (Vec::new(), Some(String::new()));
     while let Some(query) = after {
-        let page = get(&format!("/v1/tenants/1/{path}?max=200{query}"));
+        let page = get(&format!("/v1/tenants/1/{path}?limit=200{query}"));
         all.extend(page[key].as_array().unwrap_or_else(|| panic!("{page}")).clone());
-        after = (!page["next"].is_null()).then(|| format!("&after={}", page["next"].to_string().trim_matches('"')));
+        after = page["next_cursor"].as_str().map(|cursor| format!("&cursor={cursor}"));
     }
     all
 }

@@ -220,16 +220,16 @@ impl Scene {
     }
 
     fn open_contacts(&self) -> Vec<Value> {
-        get(self.node(), ADMIN, "~/contacts?max=500")["contacts"].as_array().expect("contacts").clone()
+        get(self.node(), ADMIN, "~/contacts?limit=500")["contacts"].as_array().expect("contacts").clone()
     }
 
     /// All that the API says of the tenant, in lower case; none while the history is behind.
     fn responses(&self) -> Option<String> {
         let export = Some(Stream::open(self.node(), ADMIN, "tenants/1/export")).filter(|stream| stream.status == 200)?.download();
         let lists = [
-            "~/history?max=200",
-            "~/customers?scope=all&max=200",
-            "~/contacts?max=500",
+            "~/history?limit=200",
+            "~/customers?scope=all&limit=200",
+            "~/contacts?limit=500",
             "~/calls",
             "~/tool-calls",
             "~/audit?limit=1000",

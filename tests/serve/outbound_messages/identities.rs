@@ -16,7 +16,7 @@ const NUMBER: &str = "+12125550121";
 #[track_caller]
 fn accounts(admin: Admin<'_>, path: &str) -> Vec<u64> {
     let page = eventually(path, || Some(admin.ok("GET", path, &Value::Null)).filter(|page| page["current"] == true));
-    let account = |contact: &Value| contact["account"].to_string().trim_matches('"').parse().expect("an account");
+    let account = |contact: &Value| contact["account_id"].as_u64().expect("an account");
     let mut accounts: Vec<u64> = page["contacts"].as_array().expect("contacts").iter().map(account).collect();
     accounts.sort_unstable();
     accounts
@@ -125,13 +125,13 @@ async fn whoever_has_written_is_listed_once_and_named_in_the_export() {
         let mut all = Vec::new();
         let mut after = String::new();
         loop {
-            let page = admin.ok("GET", &format!("customers?max=1{query}{after}"), &Value::Null);
+            let page = admin.ok("GET", &format!("customers?limit=1{query}{after}"), &Value::Null);
             let known_as = |one: &Value| {
                 [&one["phones"][0], &one["external_ids"][0], &one["name"]].into_iter().find(|it| it.is_string()).map(text)
             };
             all.extend(page["customers"].as_array().expect("customers").iter().flat_map(known_as));
-            let Some(next) = page["next"].as_str() else { return all };
-            after = format!("&after={next}");
+            let Some(next) = page["next_cursor"].as_str() else { return all };
+            after = format!("&cursor={next}");
         }
     };
     assert_eq!(listed(""), ["+12125550140"]);

@@ -91,11 +91,11 @@ fn both_lists_filter_before_they_page() {
             ("queue=x", json!(["1", "3"]), None),
             ("login=ANN%40shop.example", json!(["4"]), None),
             ("login=nobody", json!([]), None),
-            ("skill=support&max=1", json!(["2"]), Some("2")),
-            ("skill=support&after=2", json!(["3"]), None),
+            ("skill=support&limit=1", json!(["2"]), Some("2")),
+            ("skill=support&cursor=2", json!(["3"]), None),
         ] {
             let page = get(&node, ADMIN, &format!("~/{list}?{query}"));
-            assert_eq!((column(&page[list], "seat"), page["next"].as_str()), (seats, next), "{list}?{query}");
+            assert_eq!((column(&page[list], "seat"), page["next_cursor"].as_str()), (seats, next), "{list}?{query}");
         }
         ask(&node, ADMIN, "GET", &format!("~/{list}?presence=away"), Value::Null).problem(400, "bad-parameter");
         ask(&node, ADMIN, "GET", &format!("~/{list}?queue=y"), Value::Null).problem(404, "unknown-queue");

@@ -95,7 +95,7 @@ async fn review_rules_apply_to_a_conversation_in_progress() {
         let rules = format!("[[rule]]\nname = '{phrase}'\nseverity = 'major'\nforbid = {{ by = 'agent', phrases = ['{phrase}'] }}");
         assert!(put(&rules).status < 300);
         soon("a message", desk.send_text(&claim.claim, &format!("Your {phrase}"))).await;
-        let items = || get(&node, ADMIN, &format!("~/conversations/{}/transcript", page.conversation()))["items"].take();
+        let items = || get(&node, ADMIN, &format!("~/conversations/{}/messages", page.conversation()))["items"].take();
         until("an alert", || items().as_array()?.iter().any(|item| item["rule"] == phrase).then_some(()));
     }
 }

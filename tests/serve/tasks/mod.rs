@@ -75,7 +75,7 @@ async fn an_assigned_task_is_cancelled_only_by_force() {
     let plain = call(node, Site::ADMIN, "POST", "contacts/1/cancel", json!({ "reason": "paid", "force": false })).await;
     assert_eq!((plain.0, &plain.1["type"]), (409, &json!("/problems/not-waiting")));
     post(node, "contacts/1/cancel", json!({ "reason": "paid", "force": true })).await;
-    until(node, Site::ADMIN, "history/1", "/outcome", "cancelled").await;
+    until(node, Site::ADMIN, "history/1", "/exit", "cancelled").await;
 }
 
 #[tokio::test]
@@ -91,7 +91,7 @@ async fn a_completed_task_is_served_although_its_customer_got_no_reply() {
     command(node, json!({ "act": "end", "claim": claim })).await;
     command(node, json!({ "act": "wrap_up", "claim": claim, "code": "solved" })).await;
     let report = async |query: &str| get(node, &format!("reports/{query}from=2020-01-01&to=2099-12-31")).await["total"].take();
-    until(node, Site::ADMIN, "history", "/contacts/0/outcome", "served").await;
+    until(node, Site::ADMIN, "history", "/contacts/0/exit", "served").await;
     for name in ["queues", "stays"] {
         assert_eq!(
             pick(&report(&format!("{name}?within_s=600&")).await, "answered missed service_level"),
@@ -150,14 +150,14 @@ async fn a_customers_tasks_are_filtered_reprioritised_cancelled_and_reported() {
     let offered = offer(node).await;
     assert_eq!(pick(&offered, "contact reference attributes"), json!(["3", "订单 & 1", attributes]));
     let (odd, li) = ("reference=%E8%AE%A2%E5%8D%95%20%26%201", get(node, "contacts/4").await["customer"].take());
-    let next = get(node, "contacts?reference=a&max=1").await["next"].take();
+    let next = get(node, "contacts?reference=a&limit=1").await["next_cursor"].take();
     for (filter, expected) in [
         ("queue=sales", json!(["4"])),
         ("agent=2", json!(["3"])),
         ("customer=wei&state=waiting", json!(["1", "2"])),
         (&format!("customer={}", li.as_str().unwrap()), json!(["4"])),
-        ("reference=a&max=1", json!(["1"])),
-        (&format!("reference=a&after={}", next.as_str().unwrap()), json!(["2"])),
+        ("reference=a&limit=1", json!(["1"])),
+        (&format!("reference=a&cursor={}", next.as_str().unwrap()), json!(["2"])),
         (odd, json!(["3"])),
         ("reference=A", json!([])),
     ] {
@@ -177,11 +177,11 @@ async fn a_customers_tasks_are_filtered_reprioritised_cancelled_and_reported() {
     post(node, "contacts/1/cancel", json!({ "reason": "重复下单" })).await;
     command(node, json!({ "act": "end", "claim": offered["offer"] })).await;
 
-    until(node, Site::ADMIN, "history/3", "/outcome", "served").await;
-    assert_eq!(pick(&get(node, "history/1").await, "outcome reason attributes"), json!(["cancelled", "重复下单", attributes]));
+    until(node, Site::ADMIN, "history/3", "/exit", "served").await;
+    assert_eq!(pick(&get(node, "history/1").await, "exit reason attributes"), json!(["cancelled", "重复下单", attributes]));
     assert_eq!(get(node, "history/3").await["attributes"], json!({ "result": "replaced" }));
     for (filter, expected) in
-        [(odd, json!(["3"])), ("q=replaced", json!(["3"])), ("q=result", json!([])), ("outcome=cancelled", json!(["1"]))]
+        [(odd, json!(["3"])), ("q=replaced", json!(["3"])), ("q=result", json!([])), ("exit=cancelled", json!(["1"]))]
     {
         assert_eq!(ids(node, &format!("history?{filter}")).await, expected, "{filter}");
     }
@@ -230,7 +230,7 @@ async fn the_first_of_two_agents_to_accept_gets_the_task() {
     assert_eq!(late.1["type"], "/problems/offer-gone");
     assert_eq!(pick(&get(node, "seats/1").await, "presence used_units"), json!(["ready", 0]));
     command(node, json!({ "act": "end", "claim": won })).await;
-    until(node, Site::ADMIN, "history/1", "/outcome", "served").await;
+    until(node, Site::ADMIN, "history/1", "/exit", "served").await;
     let segments = get(node, "history/1").await["segments"].take();
     assert_eq!([0, 1].map(|at| pick(&segments[at], "agent outcome")), [json!(["1", "withdrawn"]), json!(["2", "completed"])]);
 

@@ -22,7 +22,7 @@ async fn a_retry_after_a_crash_and_a_change_of_rules_is_applied_once() {
     node.kill();
     site.edit("policy.toml", "\"repair\"", "\"other\"");
     let node = &site.start();
-    until(node, Site::ADMIN, "history/1", "/outcome", "cancelled").await;
+    until(node, Site::ADMIN, "history/1", "/exit", "cancelled").await;
     assert_eq!(retried(node, Site::ADMIN, "contacts", &json!({ "account": 1 })).await.1["type"], "/problems/idempotency-conflict");
     assert_eq!(retried(node, Site::ADMIN, "contacts", &task).await, created);
     assert_eq!(retried(node, Site::ADMIN, "contacts/1/cancel", &reason).await, cancelled);

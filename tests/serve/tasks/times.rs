@@ -12,8 +12,8 @@ async fn a_task_starts_at_its_time_and_waits_from_then() {
     let site = site();
     let node = site.start();
     let now_s = std::time::UNIX_EPOCH.elapsed().expect("a clock").as_secs();
-    let tomorrow = jiff::Timestamp::from_second(now_s.cast_signed() + 86_400).expect("a time").to_string();
-    post(&node, "contacts", json!({ "account": 1, "queue": "support", "start_at": tomorrow, "timeout_ms": 5_000 })).await;
+    let tomorrow = (now_s + 86_400) * 1_000;
+    post(&node, "contacts", json!({ "account": 1, "queue": "support", "start_at_ms": tomorrow, "timeout_ms": 5_000 })).await;
     let later = patch(&node, 1, json!({ "class": "gold" })).await;
     assert_eq!(pick(&later, "state queue class waiting_since_ms"), json!(["scheduled", "support", "gold", null]));
     assert_eq!(later["times_out_at_ms"].as_u64(), later["starts_at_ms"].as_u64().map(|at| at + 5_000));
@@ -43,10 +43,10 @@ async fn a_task_times_out_by_itself_and_is_found_by_its_start() {
     let site = site();
     let node = &site.start();
     post(node, "contacts", json!({ "account": 1, "start_in_ms": 1_500, "timeout_ms": 1_000 })).await;
-    post(node, "contacts", json!({ "account": 1, "start_at": "2001-01-01T00:00:00Z", "timeout_ms": 1_000 })).await;
+    post(node, "contacts", json!({ "account": 1, "start_at_ms": 978_307_200_000_u64, "timeout_ms": 1_000 })).await;
     let mut began = Vec::new();
     for contact in ["history/1", "history/2"] {
-        until(node, Site::ADMIN, contact, "/outcome", "timed_out").await;
+        until(node, Site::ADMIN, contact, "/exit", "timed_out").await;
         let ended = get(node, contact).await;
         began.push(ended["began_ms"].as_i64().expect("a time"));
         assert_eq!(ended["ended_ms"].as_i64(), began.last().map(|began| began + 1_000), "{ended}");
@@ -83,7 +83,7 @@ async fn reports_count_a_task_in_its_queue_from_its_start_and_never_as_automated
     tokio::time::sleep(std::time::Duration::from_millis(2_200)).await;
 
     let node = site.start();
-    until(&node, Site::ADMIN, "history/4", "/outcome", "timed_out").await;
+    until(&node, Site::ADMIN, "history/4", "/exit", "timed_out").await;
     let report = get(&node, &format!("reports/queues?{ALWAYS}")).await;
     let rows = report["rows"].as_array().expect("rows").iter();
     let mut rows: Vec<_> = rows.map(|row| pick(row, "queue open contacts offered ai_handled")).collect();
@@ -96,9 +96,10 @@ async fn bad_times_create_nothing() {
     let site = site();
     let node = &site.start();
     for (mut body, field) in [
-        (json!({ "start_at": "tomorrow" }), "/start_at"),
-        (json!({ "start_at": "2999-01-01T00:00:00Z" }), "/start_at"),
-        (json!({ "start_at": "2001-01-01T00:00:00Z", "start_in_ms": 1 }), "/start_at"),
+        (json!({ "start_at_ms": "tomorrow" }), "/start_at_ms"),
+        (json!({ "start_at_ms": 32_472_144_000_000_u64 }), "/start_at_ms"),
+        (json!({ "start_at_ms": 978_307_200_000_u64, "start_in_ms": 1 }), "/start_at_ms"),
+        (json!({ "start_at": "2001-01-01T00:00:00Z" }), "/start_at"),
         (json!({ "start_in_ms": -1 }), "/start_in_ms"),
         (json!({ "start_in_ms": 5_000, "with": "bot" }), "/with"),
         (json!({ "timeout_ms": 0 }), "/timeout_ms"),

@@ -45,7 +45,7 @@ fn neither_the_audit_nor_the_history_confirms_an_erased_customer() {
     };
     cancel(&made[0]);
     for query in
-        ["reference=order-blue", "customer=wei-zhang", &format!("customer={shown}"), "wei-zhang", "mail=wei-zhang", "max=7"]
+        ["reference=order-blue", "customer=wei-zhang", &format!("customer={shown}"), "wei-zhang", "mail=wei-zhang", "limit=7"]
     {
         ask(&node, ADMIN, "GET", &format!("~/history?{query}"), Value::Null);
     }
@@ -54,7 +54,7 @@ fn neither_the_audit_nor_the_history_confirms_an_erased_customer() {
     // The other contact ends after the erasure.
     cancel(&made[1]);
     let audit = get(&node, ADMIN, "audit?limit=500").to_string();
-    assert!(audit.contains("max=7") && audit.contains("reference=…"), "{audit}");
+    assert!(audit.contains("limit=7") && audit.contains("reference=…"), "{audit}");
     assert!(!["order-blue", "wei-zhang", &shown].iter().any(|secret| audit.contains(secret)), "{audit}");
     let history = until("the history", || Some(get(&node, ADMIN, "~/history")).filter(|page| page["current"] == true));
     assert_eq!(column(&history["contacts"], "customer"), json!([null, null]));
@@ -77,9 +77,9 @@ fn references_are_found_as_contacts_come_and_go_and_after_a_restart() {
         }
         let (mut found, mut after) = (Vec::new(), Some(String::new()));
         while let Some(from) = after {
-            let page = get(&node, ADMIN, &format!("~/contacts?reference=a&max=2{from}"));
+            let page = get(&node, ADMIN, &format!("~/contacts?reference=a&limit=2{from}"));
             found.extend(page["contacts"].as_array().expect("contacts").iter().map(|row| row["contact"].clone()));
-            after = page["next"].as_str().map(|next| format!("&after={next}"));
+            after = page["next_cursor"].as_str().map(|next| format!("&cursor={next}"));
         }
         assert_eq!(found, open);
     }

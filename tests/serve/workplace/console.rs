@@ -50,7 +50,7 @@ async fn the_live_view_counts_queues_channels_and_agents_and_a_file_is_its_conve
         until("the channel's counts", || Some(get(&node, Site::ADMIN, "~/live")).filter(|live| live["channels"][0] == channel));
     assert_eq!([&live["queues"][0]["waiting"], &live["states"]["paused"], &live["states"]["signed_out"]], [1, 1, 2]);
     let lin = json!({ "seat": "1", "name": "Lin", "state": "paused", "reason": "lunch", "used": 1, "units": 3, "available": false, "ai": false });
-    for (query, of) in [("offset=1&max=1", 3), ("state=paused", 1), ("q=LI", 1)] {
+    for (query, of) in [("cursor=1&limit=1", 3), ("state=paused", 1), ("q=LI", 1)] {
         let page = get(&node, Site::ADMIN, &format!("~/live?{query}"));
         assert_eq!((&page["agents"], &page["of"]), (&json!([lin]), &json!(of)), "{query}");
     }

@@ -340,7 +340,7 @@ impl<'a> Call<'a> {
     }
 
     fn items(&self) -> Vec<Value> {
-        self.centre.node.get(&format!("conversations/{}/messages?max=200", self.conversation))["items"]
+        self.centre.node.get(&format!("conversations/{}/messages?limit=200", self.conversation))["items"]
             .as_array()
             .cloned()
             .unwrap_or_default()

@@ -20,7 +20,7 @@ use tidegate_store::auth::Permission;
 use utoipa::openapi::Ref;
 
 /// The query parameters of both lists.
-pub(super) const PARAMETERS: [&str; 6] = ["after", "max", "presence", "queue", "skill", "login"];
+pub(super) const PARAMETERS: [&str; 6] = ["cursor", "limit", "presence", "queue", "skill", "login"];
 const PRESENCES: [(&str, PresenceWord); 4] = [
     ("signed_out", PresenceWord::SignedOut),
     ("ready", PresenceWord::Ready),
@@ -47,8 +47,8 @@ impl Filter {
             all.into_keys().collect()
         };
         Ok(Self {
-            after: query.after()?,
-            max: query.integer("max", 1..=PAGE_MAX, default_max)? as usize,
+            after: query.cursor()?,
+            max: query.integer("limit", 1..=PAGE_MAX, default_max)? as usize,
             presence: query.choice("presence", &PRESENCES)?,
             queue: query.text("queue")?,
             skill: query.text("skill")?.as_deref().map(skill_of),
@@ -88,15 +88,9 @@ fn can_serve(agent: &AgentView, queue: &Queue) -> bool {
     queue.steps.iter().flat_map(|step| &step.any_of).any(|way| way.requires.iter().all(has) && !way.without.iter().any(has))
 }
 
-fn listing(op: Op) -> Op {
+fn listing(op: Op, rows_default: u64) -> Op {
     op.needs(Permission::ReadFloor)
-        .query(
-            "after",
-            shape::pattern(shape::decimal(u64::MAX)),
-            "The `next` value of the previous page; omit it for the first page.",
-        )
-        .query("max", shape::integer(1, PAGE_MAX), "Maximum number of rows.")
-        .paged()
+        .pages(PAGE_MAX, rows_default)
         .query("presence", shape::words(&PRESENCES.map(|(word, _)| word)), "Only agents with this presence.")
         .query("queue", shape::any_text(), "Only agents whose skills fit a step of this queue.")
         .query("skill", shape::any_text(), "Only agents who have this skill.")
@@ -117,7 +111,7 @@ pub(super) fn operations() -> Vec<Op> {
         ("attributes", false, shape::extensible(&[])),
     ];
     vec![
-        listing(get("/v1/tenants/{tenant}/agents", roster::agents))
+        listing(get("/v1/tenants/{tenant}/agents", roster::agents), 100)
             .named("agents", "listAgents", "List agents")
             .answers::<roster::AgentPage>(200, "One page of results."),
         get(AGENT, roster::read_one_agent)
@@ -151,7 +145,7 @@ pub(super) fn operations() -> Vec<Op> {
             .answer(200, "The agent is removed.", json("AgentRemoved"))
             .problems(&["unknown-agent", "unknown-parameter", "contradictory", "unfit", "resource-in-use"]),
         super::former_agents::operation(),
-        listing(get("/v1/tenants/{tenant}/seats", seats::list))
+        listing(get("/v1/tenants/{tenant}/seats", seats::list), PAGE_MAX)
             .named("seats", "listSeats", "List seats with presence and capacity")
             .answers::<seats::SeatPage>(200, "One page of results."),
         get("/v1/tenants/{tenant}/seats/{seat}", seats::one)

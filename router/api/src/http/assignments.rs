@@ -1,5 +1,6 @@
 //! Who keeps a contact in an asynchronous queue: its status, and an agent's lists "mine", "unassigned" and "all".
 
+use super::paging::{CURSOR, invalid_cursor};
 use super::Api;
 use super::checks::{self, Query};
 use super::names::Names;
@@ -23,7 +24,7 @@ const LISTED_MAX: usize = 1_000;
 const PLACES: u32 = 4_096;
 const PAGE_MAX: u64 = 200;
 /// The parameters of a list.
-pub(super) const PARAMETERS: [&str; 3] = ["list", "after", "max"];
+pub(super) const PARAMETERS: [&str; 3] = ["list", "cursor", "limit"];
 
 /// Where a contact stands for the agents. Times are log time in milliseconds since the Unix epoch.
 #[derive(Serialize, ToSchema)]
@@ -146,8 +147,8 @@ pub(super) struct AgentList {
     /// Whether there are more contacts than the list holds.
     truncated: bool,
     conversations: Vec<ListedConversation>,
-    /// Pass as `after` to get the next page; null at the end.
-    next: Option<String>,
+    /// Pass as `cursor` to get the next page; null at the end.
+    next_cursor: Option<String>,
 }
 
 /// Declares what both routes of the lists share.
@@ -159,9 +160,7 @@ pub(super) fn declare(op: Op) -> Op {
          first. An agent's own token may read their own lists."
     ))
     .query("list", shape::words(&["mine", "unassigned", "all"]), "Which list; `mine` by default.")
-    .query("after", shape::pattern("^[0-9]{1,19}-[0-9]{1,19}$"), "`next` of the previous page.")
-    .query("max", shape::integer(1, PAGE_MAX), "Rows of the page; 100 by default.")
-    .paged()
+    .pages(PAGE_MAX, 100)
     .answers::<AgentList>(200, "One page of the list.")
     .problems(&["unknown-seat", "bad-parameter", "unknown-parameter"])
 }
@@ -188,7 +187,7 @@ pub(super) async fn list(
 ) -> Result<Json<AgentList>, Problem> {
     let list =
         query.choice("list", &[("mine", List::Mine), ("unassigned", List::Unassigned), ("all", List::All)])?.unwrap_or(List::Mine);
-    let (max, after) = (query.integer("max", 1..=PAGE_MAX, 100)? as usize, query.value("after").map(cursor).transpose()?);
+    let (max, after) = (query.integer("limit", 1..=PAGE_MAX, 100)? as usize, query.value("cursor").map(cursor).transpose()?);
     let (mut all, mut from) = (Vec::new(), Some(0));
     while let Some(place) = from.filter(|_| all.len() <= LISTED_MAX) {
         let found = api.node(tenant).query(tenant, move |machine| entries(machine, seat, list, place));
@@ -207,8 +206,8 @@ pub(super) async fn list(
     }
     let rest = &all[all.partition_point(|row| Some(key(row)) <= after)..];
     let page = &rest[..rest.len().min(max)];
-    let next = page.last().filter(|_| rest.len() > max).map(key).map(|(since, contact)| format!("{since}-{contact}"));
-    Ok(Json(AgentList { total: all.len(), truncated, conversations: rows(api, tenant, page, since).await?, next }))
+    let next_cursor = page.last().filter(|_| rest.len() > max).map(key).map(|(since, contact)| format!("{since}-{contact}"));
+    Ok(Json(AgentList { total: all.len(), truncated, conversations: rows(api, tenant, page, since).await?, next_cursor }))
 }
 
 /// A list's entries; for "all" those from one place of the table on, with the next place. None if the seat has no agent.
@@ -309,5 +308,5 @@ async fn rows(
 fn cursor(text: &str) -> Result<(u64, u64), Problem> {
     let number = |digits: &str| digits.parse().ok().filter(|_| digits.len() <= 19 && !digits.starts_with('+'));
     let read = text.split_once('-').and_then(|(since, contact)| number(since).zip(number(contact)));
-    read.ok_or_else(|| Problem::parameter("after", "expected the `next` value of the previous page"))
+    read.ok_or_else(|| invalid_cursor(CURSOR))
 }

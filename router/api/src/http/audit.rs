@@ -63,7 +63,6 @@ const RECORDED: &[&str] = &[
     "kind",
     "limit",
     "login",
-    "max",
     "name",
     "outcome",
     "plan",

@@ -3,6 +3,7 @@
 //!
 //! It refuses to know what a route does. Drive it: [`Api::allow`], [`body`], [`Query`] in each handler.
 
+use super::paging::{CURSOR, invalid_cursor};
 use super::Api;
 use super::json::Fields;
 use axum::body::{Body, Bytes, HttpBody};
@@ -250,13 +251,17 @@ impl<'q> Query<'q> {
             .ok_or_else(|| Problem::parameter(name, expected()))
     }
 
-    /// The id after which a page begins: `next` of the page before; 0 when absent, for the first.
-    pub(super) fn after(&self) -> Result<u64, Problem> {
-        match self.value("after") {
-            None => Ok(0),
-            Some(text) => {
-                decimal(text).ok_or_else(|| Problem::parameter("after", "expected the `next` value of the previous page"))
-            }
+    /// The number that `cursor` holds; 0 when absent, for the first page.
+    pub(super) fn cursor(&self) -> Result<u64, Problem> {
+        self.value(CURSOR).map_or(Ok(0), |text| decimal(text).ok_or_else(|| invalid_cursor(CURSOR)))
+    }
+
+    /// The parameter that says where a page begins, in a list that takes `other` in place of `cursor`.
+    pub(super) fn cursor_or(&self, other: &'static str) -> Result<&'static str, Problem> {
+        match (self.value(CURSOR), self.value(other)) {
+            (Some(_), Some(_)) => Err(Problem::parameter(other, format!("give either {CURSOR} or {other}, not both"))),
+            (Some(_), None) => Ok(CURSOR),
+            (None, _) => Ok(other),
         }
     }
 

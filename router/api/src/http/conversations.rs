@@ -6,6 +6,7 @@
 //! as the act: the repetition gets the same one. Lists are read in many short questions (`Tenant::browse`). It refuses to
 //! know queues' rules and who serves whom.
 
+use super::paging::{CURSOR, invalid_cursor};
 use super::Api;
 use super::assignments::Assignment;
 use super::checks;
@@ -48,7 +49,7 @@ pub(super) const CALL_BACK_MAX_MS: i64 = 1 << 31;
 pub(super) const PAGE_MAX: u64 = 1_000;
 /// Places of the machine's table that one question looks at.
 const PLACES: u32 = 4_096;
-/// Questions for one page: a page may be short, and its `next` goes on.
+/// Questions for one page: a page may be short, and its `next_cursor` goes on.
 const QUESTIONS: u32 = 256;
 
 /// State of an open contact.
@@ -165,8 +166,8 @@ pub(super) struct Conversation {
 pub(super) struct ConversationPage {
     tenant: u32,
     conversations: Vec<Conversation>,
-    /// Pass as `after` to get the next page; null at the end. A short page may still have a next one.
-    next: Option<String>,
+    /// Pass as `cursor` to get the next page; null at the end. A short page may still have a next one.
+    next_cursor: Option<String>,
 }
 
 /// A page of open contacts.
@@ -174,8 +175,8 @@ pub(super) struct ConversationPage {
 pub(super) struct ContactPage {
     tenant: u32,
     contacts: Vec<Contact>,
-    /// Pass as `after` to get the next page; null at the end. A short page may still have a next one.
-    next: Option<String>,
+    /// Pass as `cursor` to get the next page; null at the end. A short page may still have a next one.
+    next_cursor: Option<String>,
 }
 
 /// The conversation in which a contact was started.
@@ -414,20 +415,20 @@ async fn listed(
     default: Filter,
     only_open: bool,
 ) -> Result<(TenantId, Vec<Conversation>, Option<String>), Problem> {
-    let known = ["state", "status", "queue", "agent", "customer", customers::FORM, "reference", "after", "max", summaries::SINCE];
+    let known = ["state", "status", "queue", "agent", "customer", customers::FORM, "reference", "cursor", "limit", summaries::SINCE];
     let (tenant, query) = asked.read_at(tenant, &known)?;
     let (api, mut summarised) = (&asked.api, Vec::new());
     let changed_since = summaries::since(&query)?.filter(|_| api.shows_attributes(&asked.headers));
     let filter = Filter::read(query.value("state"), default, only_open)?;
     let status = query.choice("status", &STATUSES.map(|status| (status, status)))?;
-    let max = query.integer("max", 1..=PAGE_MAX, 100)? as usize;
-    let mut from = match query.value("after") {
+    let max = query.integer("limit", 1..=PAGE_MAX, 100)? as usize;
+    let mut from = match query.value(CURSOR) {
         None => 0,
         Some(text) => {
             let digits =
                 text.strip_prefix('c').filter(|d| (1..=8).contains(&d.len()) && !d.bytes().any(|b| b.is_ascii_uppercase()));
             let place = digits.filter(|d| !d.starts_with('+')).and_then(|digits| u32::from_str_radix(digits, 16).ok());
-            place.ok_or_else(|| Problem::parameter("after", "expected the `next` value of the previous page"))?
+            place.ok_or_else(|| invalid_cursor(CURSOR))?
         }
     };
     let (queue, reference) = (query.text("queue")?.as_deref().map(QueueName::of), query.text("reference")?);
@@ -497,14 +498,14 @@ async fn contacts_of(api: &Api, tenant: TenantId, agent: SeatId) -> Result<Vec<C
 
 /// GET conversations.
 pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<ConversationPage>, Problem> {
-    let (tenant, conversations, next) = listed(&asked, &tenant, Filter::All, false).await?;
-    Ok(Json(ConversationPage { tenant: tenant.0, conversations, next }))
+    let (tenant, conversations, next_cursor) = listed(&asked, &tenant, Filter::All, false).await?;
+    Ok(Json(ConversationPage { tenant: tenant.0, conversations, next_cursor }))
 }
 
 /// GET the open contacts.
 pub(super) async fn contacts(Path(tenant): Path<String>, asked: Asked) -> Result<Json<ContactPage>, Problem> {
-    let (tenant, rows, next) = listed(&asked, &tenant, Filter::Open, true).await?;
-    Ok(Json(ContactPage { tenant: tenant.0, contacts: rows.into_iter().filter_map(|row| row.contact).collect(), next }))
+    let (tenant, rows, next_cursor) = listed(&asked, &tenant, Filter::Open, true).await?;
+    Ok(Json(ContactPage { tenant: tenant.0, contacts: rows.into_iter().filter_map(|row| row.contact).collect(), next_cursor }))
 }
 
 /// The conversation of an open contact. O(1).

@@ -27,14 +27,14 @@ const DESCRIPTION: &str = "The platform API of a Tidegate node. Everything under
      **Conditions.** A write that declares `If-Match` gets 412 if that or `If-None-Match` does not hold. Do not send \
      them to other writes, which have no ETag to compare.\n\n\
      **Pagination.** Send `limit`, and pass the response's `next_cursor` back as `cursor` until it is null. Cursors are \
-     opaque. A list that also takes `after` or `before` keeps its place while rows are added and removed. Those parameters, \
-     `max`, `offset` and `next` are the earlier forms, and still work.\n\n\
+     opaque. A list of numbered items or events also takes `after`, to start after any of them.\n\n\
      **Units.** Names end in their unit: `*_ms` are whole milliseconds; `*_at_ms`, `*_since_ms` and `*_until_ms` are log time \
-     in milliseconds since the Unix epoch. A timestamp in another form has a twin that ends in `_ms`. 64-bit ids are decimal strings, and conversation ids are 32 hexadecimal digits. The \
+     in milliseconds since the Unix epoch. A report's column of times has a twin that ends in `_ms`. \
+     64-bit ids are decimal strings, and conversation ids are 32 hexadecimal digits. The \
      desk's WebSocket protocol writes the same 64-bit ids in hexadecimal.\n\n\
      **Lists of values.** An `enum` in a response never grows. A string whose values are only described may gain more.\n\n\
      **Errors** are RFC 9457 problem details. `type` is the path of a page on this node that describes the error in English \
-     and Chinese. Where a route keeps a wider `type` for its earlier clients, `subtype` has the exact one.\n\n\
+     and Chinese.\n\n\
      **Limits.** A token may make 2,000 requests a second (burst 4,000). An address may make 4,000 (burst 8,000) and 1 failed \
      authentication a second (burst 20). Beyond that the response is 429 with `Retry-After`. `RateLimit-Policy` and \
      `RateLimit` report the remaining quota. Body limits: commands 32 KiB, profiles 16 KiB, policies 128 KiB. JSON may nest 8 \
@@ -164,7 +164,6 @@ fn problem_shape() -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {
     let builder = utoipa::openapi::schema::ObjectBuilder::new()
         .description(Some("RFC 9457 problem details."))
         .property("type", shape::pattern("^/problems/[a-z-]+$"))
-        .property("subtype", shape::pattern("^/problems/[a-z-]+$"))
         .property("title", text())
         .property("status", shape::integer(400, 599))
         .property("detail", text())

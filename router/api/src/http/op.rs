@@ -1,5 +1,6 @@
 //! The router's own routes. An [`Op`] is declared like a feature's route, but has an axum handler, which may stream and admits its caller.
 
+use super::paging::{CURSOR, LIMIT};
 use super::{Api, shape};
 use axum::extract::Request;
 use axum::handler::Handler;
@@ -68,6 +69,8 @@ pub(super) trait Declare: Sized {
     fn reads(self, name: &str, shape: RefOr<Schema>) -> Self;
     /// It reads text of these types, which may be empty.
     fn reads_text(self, kinds: &[&'static str], schema: RefOr<Schema>) -> Self;
+    /// It is a list that takes `cursor` and a `limit` of up to `rows_max`, and returns `next_cursor`.
+    fn pages(self, rows_max: u64, rows_default: u64) -> Self;
 }
 
 impl Declare for Op {
@@ -102,5 +105,10 @@ impl Declare for Op {
             kinds.into_iter().fold(operation, |all, kind| all.body(kind, schema.clone())).optional_body()
         })
         .problems(&["malformed", "too-large", "media-type"])
+    }
+
+    fn pages(self, rows_max: u64, rows_default: u64) -> Self {
+        let limit = format!("Maximum number of rows; {rows_default} by default.");
+        self.query(LIMIT, shape::integer(1, rows_max), &limit).query(CURSOR, shape::any_text(), "The `next_cursor` of the previous page.")
     }
 }

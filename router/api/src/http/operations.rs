@@ -29,11 +29,6 @@ const WEBHOOK: &str = "/v1/tenants/{tenant}/webhooks/{id}";
 const AS_WRITTEN: &str = "Sort the page by the provider's timestamps: a message that arrived up to two seconds out of order is shown where it was \
      written, without its `late` item.";
 
-fn page(op: Op, after: RefOr<Schema>) -> Op {
-    let op = op.query("after", after, "The `next` value of the previous page; omit it for the first page.");
-    op.query("max", integer(1, conversations::PAGE_MAX), "Maximum number of rows.").paged()
-}
-
 fn erasing(op: Op) -> Op {
     op.needs(Permission::EraseCustomers).keyed(false).answers::<erase::Erasure>(200, "The erasure is durable.").problems(&[
         "unknown-customer",
@@ -128,10 +123,9 @@ fn guarded() -> Vec<Op> {
         get("/v1/audit", tokens::audit)
             .audited("audit.read")
             .named("access", "readAudit", "List audit records, oldest first")
-            .paged_by(Paging::Next("after", "limit"))
             .needs(Permission::ReadAudit)
             .query("after", integer(0, tokens::RECORDS_MAX), "Return records after this number.")
-            .query("limit", integer(1, 1_000), "Maximum number of records.")
+            .pages(1_000, 100)
             .answer(200, "One page of results.", responses::audit())
             .problems(&["audit-failed", "no-such-route"]),
         get("/v1/auth/methods", signin::methods)
@@ -294,19 +288,17 @@ fn contacts() -> Vec<Op> {
             .answers::<conversations::Begun>(201, "The contact has started and is durable.")
             .problems(&refusals)
             .problems(&["unknown-account", "already-open"]),
-        page(
-            super::summaries::declare(super::tasks::with_filters(get("/v1/tenants/{tenant}/conversations", conversations::list)))
-                .named("conversations", "listConversations", "List active conversations")
-                .says(listing)
-                .needs(Permission::ReadFloor)
-                .query(
-                    "state",
-                    shape::words(&conversations::STATES),
-                    "Filter: `open` has an open contact, `idle` has none; the other values match the contact's state.",
-                )
-                .answers::<conversations::ConversationPage>(200, "One page of results."),
-            shape::cursor(),
-        ),
+        super::summaries::declare(super::tasks::with_filters(get("/v1/tenants/{tenant}/conversations", conversations::list)))
+            .named("conversations", "listConversations", "List active conversations")
+            .says(listing)
+            .needs(Permission::ReadFloor)
+            .query(
+                "state",
+                shape::words(&conversations::STATES),
+                "Filter: `open` has an open contact, `idle` has none; the other values match the contact's state.",
+            )
+            .answers::<conversations::ConversationPage>(200, "One page of results.")
+            .pages(conversations::PAGE_MAX, 100),
         get("/v1/tenants/{tenant}/conversations/{conversation}", conversations::one)
             .named("conversations", "readConversation", "Get a conversation and its open contact")
             .needs(Permission::ReadFloor)
@@ -322,27 +314,16 @@ fn contacts() -> Vec<Op> {
             .answers::<conversations::Taken>(200, "The input is accepted and durable.")
             .problems(&refusals)
             .problems(&["unknown-conversation", "unknown-account"]),
-        page(
-            get("/v1/tenants/{tenant}/conversations/{conversation}/messages", transcripts::messages)
-                .audited("messages.read")
-                .named("messages", "readMessages", "Get a conversation's transcript")
-                .says("Items are numbered from 1 without gaps. `after` is an item number; 0 starts at the beginning.")
-                .query("as_written", shape::words(&["true", "false"]), AS_WRITTEN)
-                .needs(Permission::ReadTranscripts)
-                .answers::<transcripts::TranscriptPage>(200, "One page of results.")
-                .problems(&["unknown-conversation", "busy", "closed"]),
-            integer(0, u64::from(u32::MAX)),
-        ),
-        page(
-            get("/v1/tenants/{tenant}/conversations/{conversation}/transcript", transcripts::messages)
-                .audited("transcript.read")
-                .named("messages", "readTranscript", "Alias of `readMessages`")
-                .query("as_written", shape::words(&["true", "false"]), AS_WRITTEN)
-                .needs(Permission::ReadTranscripts)
-                .answers::<transcripts::TranscriptPage>(200, "One page of results.")
-                .problems(&["unknown-conversation", "busy", "closed"]),
-            integer(0, u64::from(u32::MAX)),
-        ),
+        get("/v1/tenants/{tenant}/conversations/{conversation}/messages", transcripts::messages)
+            .audited("messages.read")
+            .named("messages", "readMessages", "Get a conversation's transcript")
+            .says("Items are numbered from 1 without gaps. `after` is an item number; 0 starts at the beginning.")
+            .query("as_written", shape::words(&["true", "false"]), AS_WRITTEN)
+            .needs(Permission::ReadTranscripts)
+            .answers::<transcripts::TranscriptPage>(200, "One page of results.")
+            .problems(&["unknown-conversation", "busy", "closed"])
+            .query("after", integer(0, u64::from(u32::MAX)), "Return items after this number.")
+            .pages(conversations::PAGE_MAX, 100),
         get("/v1/tenants/{tenant}/conversations/{conversation}/identities", identities::read)
             .audited("identities.read")
             .named("identities", "readIdentities", "Get a customer's verified identities and linked conversations")
@@ -458,20 +439,16 @@ fn contacts() -> Vec<Op> {
                  conversation.",
             )
             .needs(Permission::ReadFloor)
-            .paged()
-            .query("after", pattern("^[0-9]{1,19}-[0-9]{1,19}$"), "`next` of the previous page.")
-            .query("max", integer(1, tickets::ROWS_MAX), "Maximum number of rows; default 100.")
+            .pages(tickets::ROWS_MAX, 100)
             .query("names", shape::switch(), "Name the customers of the first 200 rows, if the token may read transcripts.")
             .answers::<tickets::Orders>(200, "The tickets."),
-        page(
-            super::summaries::declare(super::tasks::with_filters(get("/v1/tenants/{tenant}/contacts", conversations::contacts)))
-                .named("contacts", "listContacts", "List open contacts with their state, wait and routing step")
-                .says(format!("{listing} Ended contacts are not listed: see the event stream or the transcript."))
-                .needs(Permission::ReadFloor)
-                .query("state", shape::words(&conversations::OPEN_STATES), "Filter by state.")
-                .answers::<conversations::ContactPage>(200, "One page of results."),
-            shape::cursor(),
-        ),
+        super::summaries::declare(super::tasks::with_filters(get("/v1/tenants/{tenant}/contacts", conversations::contacts)))
+            .named("contacts", "listContacts", "List open contacts with their state, wait and routing step")
+            .says(format!("{listing} Ended contacts are not listed: see the event stream or the transcript."))
+            .needs(Permission::ReadFloor)
+            .query("state", shape::words(&conversations::OPEN_STATES), "Filter by state.")
+            .answers::<conversations::ContactPage>(200, "One page of results.")
+            .pages(conversations::PAGE_MAX, 100),
         get("/v1/tenants/{tenant}/contacts/{contact}", conversations::contact)
             .named("contacts", "readContact", "Get an open contact")
             .needs(Permission::ReadFloor)
@@ -540,7 +517,7 @@ fn people() -> Vec<Op> {
                  `ready`. `pick` takes a waiting contact out of turn. `leaves_at` sets when the agent's shift ends (0 clears \
                  it). The outcomes of a seat's last sixteen commands are remembered by idempotency key. An agent's own API or \
                  desk token works on its own seat, except for `assign` and `join`. In an asynchronous queue, `snooze` keeps a \
-                 conversation without a claim, `for_ms` or `until` an RFC 3339 time; `take` resumes or reopens one; `assign` also \
+                 conversation without a claim, for `for_ms` or until `until_ms`; `take` resumes or reopens one; `assign` also \
                  moves a pending one; and while an agent is `away`, theirs wake for anyone. `close` ends a contact that needs no reply.",
             )
             .needs(Permission::ActAtAnySeat)
@@ -713,10 +690,10 @@ fn events() -> Vec<Op> {
         .problems(&webhooks::BODY_PROBLEMS),
         one(get("/v1/tenants/{tenant}/webhooks/{id}/dead-letters", webhooks::letters)
             .named("webhooks", "listDeadLetters", "List events that could not be delivered")
-            .paged()
+            .paged_by(Paging::Next("after", "limit"))
             .needs(Permission::ReadWebhooks)
-            .query("after", shape::event(), "The `next` value of the previous page; omit it for the first page.")
-            .query("max", integer(1, 100), "Maximum number of rows.")
+            .query("after", shape::event(), "Return dead letters after this event.")
+            .query("limit", integer(1, 100), "Maximum number of rows.")
             .answer(200, "One page of results.", responses::dead_letters())),
         write(
             post("/v1/tenants/{tenant}/webhooks/{id}/dead-letters/{event}/resend", webhooks::resend)

@@ -1,7 +1,8 @@
 //! One form of paging for every list: `limit` and `cursor` in the request, `next_cursor` in the response.
 //!
-//! A route declares its [`Paging`]. [`page`] translates to the handler's own parameters, or cuts a page out of a complete list.
-//! A request with neither parameter passes untouched.
+//! Most handlers read both parameters themselves, and declare them with [`Declare::pages`](super::op::Declare::pages). The others
+//! declare a [`Paging`], and [`page`] does it for them: it cuts a page out of a complete list, or translates to the names with which
+//! nodes ask their leader.
 
 use super::checks::Query;
 use axum::extract::{Request, State};
@@ -13,35 +14,36 @@ use tidegate_feature::internal::PAGE_ROWS_MAX;
 pub(super) use tidegate_feature::internal::Paging;
 use tidegate_http::Problem;
 
-const LIMIT: &str = "limit";
-const CURSOR: &str = "cursor";
+pub(super) const LIMIT: &str = "limit";
+pub(super) const CURSOR: &str = "cursor";
+/// In a list of numbered items, it starts a page after any of them.
+pub(super) const AFTER: &str = "after";
 /// Rows of a page that is cut out of a complete list.
 const LIMIT_DEFAULT: u64 = 100;
 
+/// The problem of a cursor that no page gave.
+pub(super) fn invalid_cursor(name: &str) -> Problem {
+    Problem::parameter(name, "expected the `next_cursor` of the previous page")
+}
+
 /// Makes a page of the handler's response, and gives the cursor of the next one.
 fn cut(paging: Paging, body: &mut Value, query: &Query<'_>) -> Result<Option<String>, Problem> {
-    let position = |name: &str| {
-        let position = query.integer(name, 0..=u32::MAX.into(), 0);
-        position.map_err(|_| Problem::parameter(CURSOR, "expected the `next_cursor` of the previous page"))
+    let Paging::Complete(field) = paging else {
+        let next = body.as_object_mut().and_then(|fields| fields.remove("next")).unwrap_or_default();
+        return Ok(next.as_str().map(str::to_owned).or(next.as_u64().map(|next| next.to_string())));
     };
-    match paging {
-        Paging::Next(..) => Ok(body["next"].as_str().map(str::to_owned).or(body["next"].as_u64().map(|next| next.to_string()))),
-        Paging::Offset(field) => {
-            // A page without rows would be its own next one.
-            query.integer(LIMIT, 1..=u64::MAX, 1)?;
-            let end = position(CURSOR)? + position("offset")? + body[field].as_array().map_or(0, Vec::len) as u64;
-            Ok((Some(end) < body["of"].as_u64()).then(|| end.to_string()))
-        }
-        Paging::Complete(field) => {
-            let start = position(CURSOR)? as usize;
-            let end = start + query.integer(LIMIT, 1..=PAGE_ROWS_MAX, LIMIT_DEFAULT)? as usize;
-            let rows = body[field].as_array_mut().ok_or_else(|| Problem::internal("the list has no rows"))?;
-            let next = (end < rows.len()).then(|| end.to_string());
-            rows.truncate(end);
-            rows.drain(..start.min(rows.len()));
-            Ok(next)
-        }
-    }
+    let start = query.integer(CURSOR, 0..=u32::MAX.into(), 0).map_err(|_| invalid_cursor(CURSOR))? as usize;
+    let end = start + query.integer(LIMIT, 1..=PAGE_ROWS_MAX, LIMIT_DEFAULT)? as usize;
+    let rows = body[field].as_array_mut().ok_or_else(|| Problem::internal("the list has no rows"))?;
+    let next = (end < rows.len()).then(|| end.to_string());
+    rows.truncate(end);
+    rows.drain(..start.min(rows.len()));
+    Ok(next)
+}
+
+/// Whether only nodes may use this name for the cursor or the limit.
+fn is_private(paging: Paging, name: &str) -> bool {
+    ![LIMIT, AFTER].contains(&name) && [CURSOR, LIMIT].into_iter().any(|public| paging.own_name(public) == Some(name))
 }
 
 /// The middleware of a list. It finds fault with a parameter only after the handler has admitted the request.
@@ -50,10 +52,11 @@ pub(super) async fn page(State(paging): State<Paging>, mut request: Request, nex
     let pairs = uri.query().unwrap_or_default().split('&').filter(|pair| !pair.is_empty());
     let pairs: Vec<_> = pairs.map(|pair| pair.split_once('=').unwrap_or((pair, ""))).collect();
     let names: Vec<_> = pairs.iter().map(|(name, _)| *name).collect();
-    if !names.contains(&LIMIT) && !names.contains(&CURSOR) {
+    if matches!(paging, Paging::Complete(_)) && !names.contains(&LIMIT) && !names.contains(&CURSOR) {
         return Ok(next.run(request).await);
     }
-    let own: Vec<_> = pairs.iter().filter_map(|(name, value)| Some(format!("{}={value}", paging.own_name(name)?))).collect();
+    let public = pairs.iter().filter(|(name, _)| !is_private(paging, name));
+    let own: Vec<_> = public.filter_map(|(name, value)| Some(format!("{}={value}", paging.own_name(name)?))).collect();
     let own = format!("{}?{}", uri.path(), own.join("&"));
     *request.uri_mut() = own.parse().map_err(|_| Problem::parameter("query", "invalid query"))?;
 
@@ -73,6 +76,9 @@ pub(super) async fn page(State(paging): State<Paging>, mut request: Request, nex
     let body: Option<Value> = bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok());
     let mut body = body.ok_or_else(|| Problem::internal("the list cannot be read"))?;
     if head.status == StatusCode::OK {
+        if let Some(name) = names.iter().find(|name| is_private(paging, name)) {
+            return Err(Problem::of("unknown-parameter", "unknown parameter; page this list with `limit` and `cursor`").at(*name));
+        }
         let next_cursor = cut(paging, &mut body, &Query::read(uri.query(), &names)?)?;
         body["next_cursor"] = json!(next_cursor);
     }
@@ -94,7 +100,7 @@ pub(super) fn describe(document: &mut Value) {
     let pointers: Vec<_> = references.map(|reference| reference.trim_start_matches('#').to_owned()).collect();
     for pointer in pointers {
         if let Some(schema) = document.pointer_mut(&pointer) {
-            let description = "Pass as `cursor` to get the next page; null at the end. Only in a response to `limit` or `cursor`.";
+            let description = "Pass as `cursor` to get the next page; null or absent at the end. A page may be short or empty.";
             schema["properties"]["next_cursor"] = json!({ "type": ["string", "null"], "description": description });
         }
     }

@@ -241,7 +241,7 @@ pub(super) struct Agent {
     /// The agent's seat, as a decimal string.
     seat: String,
     name: String,
-    /// Level by skill, 1 to 10. A skill whose name an older release did not keep is shown as `#` and hexadecimal digits, and can
+    /// Level by skill, 1 to 10. A skill whose name is not stored is shown as `#` and hexadecimal digits, and can
     /// be written back in that form.
     skills: BTreeMap<String, u8>,
     units: u16,
@@ -267,8 +267,8 @@ pub(super) struct AgentPage {
     /// Total number of agents, whatever the filters.
     of: usize,
     agents: Vec<Agent>,
-    /// Pass as `after` to get the next page; null at the end.
-    next: Option<String>,
+    /// Pass as `cursor` to get the next page; null at the end.
+    next_cursor: Option<String>,
     /// The lowest seat that no agent has or had, as a decimal string.
     unused_seat: String,
 }
@@ -379,8 +379,8 @@ pub async fn agents(Path(tenant): Path<String>, asked: Asked) -> Result<Json<Age
     });
     let (of, unused, views) = views.await.map_err(|error| Problem::of_port(&error))??;
     let agents = describe(api, tenant, views).await?;
-    let next = agents.get(max - 1).map(|last| last.seat.clone());
-    Ok(Json(AgentPage { tenant: tenant.0, of, agents, next, unused_seat: unused.to_string() }))
+    let next_cursor = agents.get(max - 1).map(|last| last.seat.clone());
+    Ok(Json(AgentPage { tenant: tenant.0, of, agents, next_cursor, unused_seat: unused.to_string() }))
 }
 
 /// GET one agent.

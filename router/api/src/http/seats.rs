@@ -16,7 +16,7 @@ use super::json::Fields;
 use super::names::Names;
 use super::request::{Asked, Sent};
 use super::shape;
-use super::tasks::{TIME_BYTES_MAX, read_time};
+use super::tasks::read_time;
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
@@ -82,8 +82,8 @@ pub(super) struct SeatPage {
     /// Total number of seats, whatever the filters.
     of: usize,
     seats: Vec<SeatRow>,
-    /// Pass as `after` to get the next page; null at the end.
-    next: Option<String>,
+    /// Pass as `cursor` to get the next page; null at the end.
+    next_cursor: Option<String>,
 }
 
 /// An open offer. Times are log time in milliseconds since the Unix epoch.
@@ -179,7 +179,7 @@ pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Jso
     let page = api.node(tenant).query(tenant, move |machine| filter.page(machine));
     let (of, page) = page.await.map_err(|error| Problem::of_port(&error))??;
     let live = api.node(tenant).live();
-    let next = if page.len() == max { page.last().map(|(view, _)| view.seat.0.to_string()) } else { None };
+    let next_cursor = if page.len() == max { page.last().map(|(view, _)| view.seat.0.to_string()) } else { None };
     let rows = page.into_iter().map(|(view, agent)| SeatRow {
         seat: view.seat.0.to_string(),
         name: agent.name,
@@ -189,7 +189,7 @@ pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Jso
         units: view.units,
         desk_here: live.has_desk(tenant, view.seat),
     });
-    Ok(Json(SeatPage { tenant: tenant.0, of, seats: rows.collect(), next }))
+    Ok(Json(SeatPage { tenant: tenant.0, of, seats: rows.collect(), next_cursor }))
 }
 
 /// GET one seat with its offers and claims.
@@ -408,9 +408,7 @@ fn read(fields: &Fields, clock: (Timestamp, i64)) -> Result<Act, Problem> {
             }
         }
         Word::TimeOut => SeatAct::TimeOut { claim: claim()? },
-        Word::Snooze => {
-            SeatAct::Snooze { claim: claim()?, until: read_time(fields, ("for_ms", SNOOZE_MS), ["until", "until_ms"], clock)? }
-        }
+        Word::Snooze => SeatAct::Snooze { claim: claim()?, until: read_time(fields, ("for_ms", SNOOZE_MS), "until_ms", clock)? },
         Word::Take => SeatAct::Take { conversation: conversation()?, contact: ContactId(fields.id("contact")?) },
         Word::Close => {
             let reason = fields.word("reason", &CLOSE_REASONS.map(|text| (text, ReasonName::of(text))), None)?;
@@ -485,12 +483,7 @@ pub(super) fn command_shape() -> RefOr<Schema> {
         act(&["leaves_at"], vec![("at_ms", true, shape::integer(0, TIME_MAX_MS.unsigned_abs()))]),
         act(
             &["snooze"],
-            vec![
-                ("claim", true, id()),
-                ("for_ms", false, snooze_ms),
-                ("until", false, shape::line(1, TIME_BYTES_MAX)),
-                ("until_ms", false, shape::integer(0, shape::TIME_MS_MAX)),
-            ],
+            vec![("claim", true, id()), ("for_ms", false, snooze_ms), ("until_ms", false, shape::integer(0, shape::TIME_MS_MAX))],
         ),
         act(&["take"], vec![("conversation", true, shape::path_parameter("conversation").0), ("contact", true, id())]),
         act(&["close"], vec![("claim", true, id()), ("reason", true, shape::words(&CLOSE_REASONS))]),
@@ -567,7 +560,7 @@ pub(super) async fn command(Path((tenant, seat)): Path<(String, String)>, sent: 
                 return Err(super::tokens::disabled());
             }
             Outcome::Refused(Refusal::Malformed) if matches!(act, SeatAct::Snooze { .. }) => {
-                return Err(Problem::field("/until", "expected a time in the future, at most a year from now"));
+                return Err(Problem::field("/until_ms", "expected a time in the future, at most a year from now"));
             }
             Outcome::Done { contact, n } => ((!contact.is_none()).then(|| contact.0.to_string()), (n != 0).then_some(n)),
             Outcome::Duplicate { n } => (None, (n != 0).then_some(n)),

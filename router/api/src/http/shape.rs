@@ -66,11 +66,6 @@ pub(super) fn key() -> RefOr<Schema> {
     pattern(format!("^[!-~]{{1,{}}}$", super::KEY_BYTES_MAX))
 }
 
-/// A cursor of a list.
-pub(super) fn cursor() -> RefOr<Schema> {
-    pattern("^c[0-9a-f]{1,8}$")
-}
-
 /// An event's number: `0` is the beginning.
 pub(super) fn event() -> RefOr<Schema> {
     pattern("^(0|(0|[1-9][0-9]{0,18})-(0|[1-9][0-9]{0,8}))$")

@@ -4,7 +4,6 @@
 
 use super::audit::OWN_TOKEN;
 use super::op::{Declare, Op, get};
-use super::paging::Paging;
 use super::request::Asked;
 use super::shape;
 use super::tokens::RECORDS_MAX;
@@ -43,6 +42,8 @@ struct TenantAuditPage {
     records: Vec<TenantAuditRecord>,
     /// `before` for the next page; null at the end. A page can be empty although there is a next one.
     next: Option<String>,
+    /// The same, for `cursor`.
+    next_cursor: Option<String>,
 }
 
 /// A request for an action, or its outcome.
@@ -99,11 +100,10 @@ pub(super) fn operation() -> Op {
     get("/v1/tenants/{tenant}/audit", read)
         .audited("tenant_audit.read")
         .named("access", "readTenantAudit", "List a tenant's audit records, newest first")
-        .paged_by(Paging::Next("before", "limit"))
         .says("In a cluster, each node has the records of the requests that it served.")
         .needs(Permission::ReadAudit)
         .query("before", number(), "The `next` value of the previous page.")
-        .query("limit", shape::integer(1, PAGE_MAX), "Maximum number of records.")
+        .pages(PAGE_MAX, 100)
         .query("action", shape::any_text(), "An action such as `token.create`, or a group such as `token`.")
         .query("actor", shape::any_text(), "The name of a token or a session, such as `user:ada`.")
         .query("outcome", shape::words(&OUTCOMES), "Only records with this outcome.")
@@ -114,9 +114,10 @@ pub(super) fn operation() -> Op {
 }
 
 async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Json<TenantAuditPage>, Problem> {
-    let (tenant, query) = asked.read_at(&tenant, &["before", "limit", "action", "actor", "outcome", "from_ms", "to_ms"])?;
+    let (tenant, query) = asked.read_at(&tenant, &["before", "cursor", "limit", "action", "actor", "outcome", "from_ms", "to_ms"])?;
     let audit = asked.api.secured()?.audit.clone();
-    let (before, limit) = (query.integer("before", 0..=RECORDS_MAX, u64::MAX)?, query.integer("limit", 1..=PAGE_MAX, 100)?);
+    let before = query.integer(query.cursor_or("before")?, 0..=RECORDS_MAX, u64::MAX)?;
+    let limit = query.integer("limit", 1..=PAGE_MAX, 100)?;
     let period = query.integer("from_ms", 0..=RECORDS_MAX, 0)?..query.integer("to_ms", 0..=RECORDS_MAX, u64::MAX)?;
     let (action, actor) = (query.text("action")?, query.text("actor")?);
     let outcome = query.choice("outcome", &OUTCOMES.map(|word| (word, word)))?;
@@ -132,5 +133,6 @@ async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Json<TenantAud
         audit_of_tenant(&audit, tenant.0, before, limit as usize, &keep)
     });
     let Ok(Ok((records, next))) = search.await else { return Err(Problem::internal("the audit log cannot be read")) };
-    Ok(Json(TenantAuditPage { records: records.into_iter().map(Into::into).collect(), next: next.map(|n| n.to_string()) }))
+    let next = next.map(|n| n.to_string());
+    Ok(Json(TenantAuditPage { records: records.into_iter().map(Into::into).collect(), next_cursor: next.clone(), next }))
 }

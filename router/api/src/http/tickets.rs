@@ -2,6 +2,7 @@
 //!
 //! An order is made by a seat's command and worked on like any contact; here is only the list. It refuses to know deadlines' rules.
 
+use super::paging::{CURSOR, invalid_cursor};
 use super::names::Names;
 use super::request::Asked;
 use super::summaries;
@@ -61,16 +62,15 @@ pub(super) struct Orders {
     total: usize,
     /// Earliest deadline first.
     orders: Vec<Order>,
-    /// Pass as `after` to get the next page; null at the end.
-    next: Option<String>,
+    /// Pass as `cursor` to get the next page; null at the end.
+    next_cursor: Option<String>,
 }
 
 /// GET the orders.
 pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<Orders>, Problem> {
-    let (tenant, query) = asked.read_at(&tenant, &["after", "max", "names"])?;
-    let max = query.integer("max", 1..=ROWS_MAX, 100)? as usize;
-    let invalid = || Problem::parameter("after", "expected `next` of the previous page");
-    let after = query.value("after").map(|text| position_of(text).ok_or_else(invalid)).transpose()?;
+    let (tenant, query) = asked.read_at(&tenant, &["cursor", "limit", "names"])?;
+    let max = query.integer("limit", 1..=ROWS_MAX, 100)? as usize;
+    let after = query.value(CURSOR).map(|text| position_of(text).ok_or_else(|| invalid_cursor(CURSOR))).transpose()?;
     let with_names = query.switch("names")? && asked.api.shows_attributes(&asked.headers);
     let names = Names::read(&asked.api, tenant).await?;
     let found = asked.api.node(tenant).query(tenant, Tenant::orders).await;
@@ -78,12 +78,12 @@ pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Jso
     let total = found.len();
     found.retain(|order| Some(position(order)) > after);
     found.sort_by_key(position);
-    let next = (found.len() > max).then(|| position(&found[max - 1])).map(|(due_ms, contact)| format!("{due_ms}-{contact}"));
+    let next_cursor = (found.len() > max).then(|| position(&found[max - 1])).map(|(due_ms, contact)| format!("{due_ms}-{contact}"));
     found.truncate(max);
     let wanted: Vec<_> = found.iter().filter(|_| with_names).map(|order| order.from).collect();
     let named = summaries::read(&asked.api, tenant, wanted).await;
     let name = |order: &OrderView| named.get(&order.from)?.customer_name.clone();
-    Ok(Json(Orders { total, orders: found.iter().map(|order| row(order, &names, name(order))).collect(), next }))
+    Ok(Json(Orders { total, orders: found.iter().map(|order| row(order, &names, name(order))).collect(), next_cursor }))
 }
 
 /// Its place in the list.

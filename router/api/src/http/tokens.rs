@@ -13,6 +13,7 @@
 //! Idempotency-Key is answered with the same token's row and without its text. Writes are blocking and leave the runtime's
 //! threads alone. It refuses to know how tokens are kept.
 
+use super::paging::AFTER;
 use super::Api;
 use super::audit::{Details, Security};
 use super::checks;
@@ -189,8 +190,8 @@ pub(super) fn disabled() -> Problem {
 /// GET a page of the audit.
 pub(super) async fn audit(asked: Asked) -> Result<Json<Value>, Problem> {
     let (_, security) = (asked.api.allow(&asked.headers, asked.need)?, asked.api.secured()?);
-    let query = asked.query(&["after", "limit"])?;
-    let after = query.integer("after", 0..=RECORDS_MAX, 0)?;
+    let query = asked.query(&[AFTER, "cursor", "limit"])?;
+    let after = query.integer(query.cursor_or(AFTER)?, 0..=RECORDS_MAX, 0)?;
     let limit = query.integer("limit", 1..=PAGE_MAX, 100)? as usize;
     let head = security.audit.head();
     let read = tokio::task::spawn_blocking(move || security.audit.read(after, limit)).await;
@@ -199,7 +200,7 @@ pub(super) async fn audit(asked: Asked) -> Result<Json<Value>, Problem> {
         _ => return Err(Problem::internal("the audit log cannot be read; run `tidegate audit verify`")),
     };
     let next = if records.len() == limit { records.last().map(|record| record.n.to_string()) } else { None };
-    Ok(Json(json!({ "records": records, "next": next, "head": head.to_string() })))
+    Ok(Json(json!({ "records": records, "next": next, "next_cursor": next, "head": head.to_string() })))
 }
 
 fn read_new_token(grant: &AdminGrant, body: &[u8]) -> Result<NewToken, Problem> {

@@ -2,6 +2,7 @@
 //!
 //! A row has the fields that its kind needs and no others. It refuses to know where transcripts are kept, and who may read them.
 
+use super::paging::AFTER;
 use super::conversations::{PAGE_MAX, id_text};
 use super::names::Names;
 use super::request::Asked;
@@ -289,8 +290,8 @@ pub(super) struct TranscriptPage {
     /// 32 hexadecimal digits.
     conversation: String,
     items: Vec<TranscriptRow>,
-    /// Pass as `after` to get the next page; null at the end.
-    next: Option<u32>,
+    /// Pass as `cursor` to get the next page; null at the end.
+    next_cursor: Option<String>,
 }
 
 /// GET a page of a conversation's transcript.
@@ -298,9 +299,9 @@ pub(super) async fn messages(
     Path((tenant, conversation)): Path<(String, String)>,
     asked: Asked,
 ) -> Result<Json<TranscriptPage>, Problem> {
-    let (tenant, query) = asked.read_at(&tenant, &["after", "max", "as_written"])?;
-    let after = query.integer("after", 0..=u64::from(u32::MAX), 0)? as u32;
-    let max = query.integer("max", 1..=PAGE_MAX, 100)? as usize;
+    let (tenant, query) = asked.read_at(&tenant, &["after", "cursor", "limit", "as_written"])?;
+    let after = query.integer(query.cursor_or(AFTER)?, 0..=u64::from(u32::MAX), 0)? as u32;
+    let max = query.integer("limit", 1..=PAGE_MAX, 100)? as usize;
     let is_as_written = query.switch("as_written")?;
     page(&asked.api, tenant, checks::conversation(&conversation)?, (after, max), is_as_written).await.map(Json)
 }
@@ -323,10 +324,10 @@ pub(super) async fn page(
         Err(PortError::Unknown) => return Err(Problem::unknown_conversation()),
         Err(error) => return Err(Problem::of_port(&error)),
     };
-    let next = if items.len() == max { items.last().map(|item| item.n) } else { None };
+    let next_cursor = if items.len() == max { items.last().map(|item| item.n.to_string()) } else { None };
     let items = if is_as_written { as_written(&items) } else { items.iter().collect() };
     let items = transcript_rows(api.history(), tenant, items.into_iter(), &names);
-    Ok(TranscriptPage { conversation: id_text(id), items, next })
+    Ok(TranscriptPage { conversation: id_text(id), items, next_cursor })
 }
 
 /// What was overtaken by no more than [`WINDOW`] goes before what its customer said since, without its mark.

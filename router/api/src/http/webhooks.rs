@@ -4,7 +4,7 @@
 //! GET, POST          /v1/tenants/{t}/webhooks
 //! GET, PATCH, DELETE /v1/tenants/{t}/webhooks/{id}
 //! POST               …/{id}/rotate  /rewind  /test  /dead-letters/{event}/resend
-//! GET                …/{id}/dead-letters?after=&max=
+//! GET                …/{id}/dead-letters?after=&limit=
 //! ```
 //!
 //! A secret is in the answer that makes it and nowhere else. Reading needs an operator (a URL may be half a secret), writing
@@ -91,10 +91,10 @@ pub(super) async fn read(Path((tenant, id)): Path<(String, String)>, asked: Aske
 
 /// GET a page of dead letters.
 pub(super) async fn letters(Path((tenant, id)): Path<(String, String)>, asked: Asked) -> Result<Response, Problem> {
-    let (tenant, query) = asked.read_at(&tenant, &["after", "max"])?;
+    let (tenant, query) = asked.read_at(&tenant, &["after", "limit"])?;
     let after = query.value("after").unwrap_or("0");
     let after = after.parse().map_err(|error: EventNoError| Problem::parameter("after", error.to_string()))?;
-    let act = Act::Letters { after, max: query.integer("max", 1..=PAGE_MAX, PAGE_MAX)? as usize };
+    let act = Act::Letters { after, max: query.integer("limit", 1..=PAGE_MAX, PAGE_MAX)? as usize };
     forward::fulfil(&asked.api, Wish { tenant, id: checks::id("id", &id)?, act, key: None, body: Vec::new() }).await
 }
 
@@ -171,7 +171,7 @@ impl Wish {
             // At most 32 of a tenant: one page.
             Act::List => {
                 let rows: Vec<Value> = hooks.list(tenant).iter().map(shown).collect();
-                (StatusCode::OK, json!({ "webhooks": rows, "next": null }))
+                (StatusCode::OK, json!({ "webhooks": rows }))
             }
             Act::Read => (StatusCode::OK, shown(&hooks.view(tenant, id)?)),
             Act::Letters { after, max } => {

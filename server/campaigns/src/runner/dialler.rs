@@ -145,7 +145,7 @@ impl Dialler {
         }
         for (id, run) in &mut self.runs {
             let is_current = views.iter().any(|view| number(view.id) == *id && view.pacing == run.pacing);
-            if is_current || run.idle.as_ref().is_some_and(|idle| idle.until > Some(wall_ms())) {
+            if is_current || run.idle.as_ref().is_some_and(|idle| idle.until_ms > Some(wall_ms())) {
                 continue;
             }
             let again = wall_ms() + 5_000;

@@ -31,9 +31,7 @@ pub(super) struct Idle {
     /// The cause that a line or a provider gave.
     pub(super) detail: Option<String>,
     /// When it is checked again, in milliseconds since 1970.
-    pub(super) until: Option<u64>,
-    /// The same.
-    until_ms: Option<u64>,
+    pub(super) until_ms: Option<u64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
@@ -66,11 +64,11 @@ impl From<Wait> for Reason {
 
 impl Reason {
     pub(super) const fn idle(self) -> Idle {
-        Idle { reason: self, text: String::new(), detail: None, until: None, until_ms: None }
+        Idle { reason: self, text: String::new(), detail: None, until_ms: None }
     }
 
     pub(super) fn until(self, at_ms: u64) -> Idle {
-        Idle { until: Some(at_ms), until_ms: Some(at_ms), ..self.idle() }
+        Idle { until_ms: Some(at_ms), ..self.idle() }
     }
 }
 
@@ -93,7 +91,7 @@ impl Idle {
                 "同一号码或地址正在联系中，或其回复尚待坐席处理。",
             ),
             Reason::RateLimit => ("The campaign is running as fast as its limits allow.", "外呼任务已达到速率或并发上限。"),
-            Reason::ChannelUnavailable if self.until.is_none() => (
+            Reason::ChannelUnavailable if self.until_ms.is_none() => (
                 "Paused because many messages in a row were not delivered. Their rows are pending again. Fix the cause, and then resume.",
                 "连续多条消息未能送达，任务已暂停，相应名单已恢复为待处理。请排除原因后继续。",
             ),

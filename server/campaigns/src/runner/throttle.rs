@@ -41,7 +41,7 @@ impl Throttle {
     pub(super) fn check(&self, now_ms: u64) -> Result<(), Idle> {
         let outage = self.outage.as_ref().map(|outage| Reason::ChannelUnavailable.until(outage.probe_at_ms).because(&outage.cause));
         let all = [outage, self.pause.clone(), Some(Reason::RateLimit.until(self.next_at_us / 1_000))];
-        all.into_iter().flatten().find(|idle| idle.until > Some(now_ms)).map_or(Ok(()), Err)
+        all.into_iter().flatten().find(|idle| idle.until_ms > Some(now_ms)).map_or(Ok(()), Err)
     }
 
     pub(super) fn take(&mut self, per_minute: u32, now_ms: u64) {
@@ -61,7 +61,7 @@ impl Throttle {
     }
 
     pub(super) fn pause(&mut self, idle: Idle) {
-        self.pause = self.pause.take().into_iter().chain([idle]).max_by_key(|idle| idle.until);
+        self.pause = self.pause.take().into_iter().chain([idle]).max_by_key(|idle| idle.until_ms);
     }
 
     /// The channel did not take an attempt, before or after it was logged.

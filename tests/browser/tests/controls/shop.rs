@@ -294,7 +294,7 @@ impl Shop {
         assert!(matches!(tagged, Ok((200, _))), "{tagged:?}");
         self.act(2, json!({ "act": "end", "claim": claim })).await;
         self.act(2, json!({ "act": "wrap_up", "claim": claim, "code": "sold" })).await;
-        let has_ended = |one: &&Value| one["conversation"] == conversation.as_str() && !one["outcome"].is_null();
+        let has_ended = |one: &&Value| one["conversation"] == conversation.as_str() && !one["exit"].is_null();
         self.until("~/history", |page| page["contacts"].as_array()?.iter().find(has_ended)).await;
         (customer["id"].as_str().expect("an id").to_owned(), conversation)
     }

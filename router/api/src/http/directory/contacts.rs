@@ -38,9 +38,9 @@ pub(super) async fn of_customer(
     Path((tenant, customer)): Path<(String, String)>,
     asked: Asked,
 ) -> Result<Json<HistoryPage>, Problem> {
-    let ((tenant, query), mut wanted) = (asked.read_at(&tenant, &["items", "after", "max"])?, Search::default());
-    (wanted.with_items, wanted.max) = (query.switch("items")?, query.integer("max", 1..=PAGE_MAX, 50)? as usize);
-    let after = query.after()?;
+    let ((tenant, query), mut wanted) = (asked.read_at(&tenant, &["items", "cursor", "limit"])?, Search::default());
+    (wanted.with_items, wanted.max) = (query.switch("items")?, query.integer("limit", 1..=PAGE_MAX, 50)? as usize);
+    let after = query.cursor()?;
     let customer = find(&asked.api, tenant, &customer).await?;
     page(&asked.api, tenant, &customer, after, wanted).await
 }
@@ -96,11 +96,11 @@ pub(super) async fn served_contacts(
     headers: HeaderMap,
 ) -> Result<Json<HistoryPage>, Problem> {
     let (tenant, customer) = served(&api, &headers, &conversation, "customer.contacts").await?;
-    let query = Query::read(query.as_deref(), &["after", "max"])?;
+    let query = Query::read(query.as_deref(), &["cursor", "limit"])?;
     let mut wanted = Search::default();
     wanted.with_items = true;
-    wanted.max = query.integer("max", 1..=DESK_PAGE, DESK_PAGE)? as usize;
-    page(&api, tenant, &customer, query.after()?, wanted).await
+    wanted.max = query.integer("limit", 1..=DESK_PAGE, DESK_PAGE)? as usize;
+    page(&api, tenant, &customer, query.cursor()?, wanted).await
 }
 
 /// An agent cannot list customers, so the other one is named by a whole address or number.

@@ -96,8 +96,8 @@ struct FormerIdentity {
 #[derive(Serialize, ToSchema)]
 struct CustomerPage {
     customers: Vec<CustomerView>,
-    /// Pass as `after` to get the next page; null at the end. A page may be short or empty and still have a next one.
-    next: Option<String>,
+    /// Pass as `cursor` to get the next page; null at the end. A page may be short or empty and still have a next one.
+    next_cursor: Option<String>,
 }
 
 /// The id of a record.
@@ -236,7 +236,7 @@ fn lookup(query: &Query<'_>) -> Result<Option<Identity>, Problem> {
     let country = query.value("country").map(Country::of).transpose().map_err(|rule| Problem::parameter("country", rule))?;
     let mut given = LOOKUPS
         .into_iter()
-        .chain(["q", "blocked", "changed_since_ms", "scope", "after"])
+        .chain(["q", "blocked", "changed_since_ms", "scope", "cursor"])
         .filter(|name| query.value(name).is_some());
     let Some(name) = given.next().filter(|name| LOOKUPS.contains(name)) else { return Ok(None) };
     if let Some(other) = given.next() {
@@ -255,16 +255,16 @@ fn lookup(query: &Query<'_>) -> Result<Option<Identity>, Problem> {
 
 async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<CustomerPage>, Problem> {
     let (tenant, query) = asked
-        .read_at(&tenant, &[&LOOKUPS[..], &["country", "q", "blocked", "changed_since_ms", "scope", "after", "max"]].concat())?;
-    let (directory, max) = (asked.api.directory(tenant)?, query.integer("max", 1..=PAGE_MAX, 50)? as usize);
+        .read_at(&tenant, &[&LOOKUPS[..], &["country", "q", "blocked", "changed_since_ms", "scope", "cursor", "limit"]].concat())?;
+    let (directory, max) = (asked.api.directory(tenant)?, query.integer("limit", 1..=PAGE_MAX, 50)? as usize);
     if let Some(identity) = lookup(&query)? {
         let customers = match directory.find(&identity).await.map_err(to_problem)? {
             Some(customer) => vec![senders::described(&asked.api, tenant, &customer).await?],
             None => Vec::new(),
         };
-        return Ok(Json(CustomerPage { customers, next: None }));
+        return Ok(Json(CustomerPage { customers, next_cursor: None }));
     }
-    let after = Some(query.after()?).filter(|after| *after > 0);
+    let after = Some(query.cursor()?).filter(|after| *after > 0);
     let is_blocked = query.switch("blocked")?;
     let with_unsaved = query.choice("scope", &SCOPES)?.unwrap_or(false);
     let listing = match query.value("changed_since_ms") {
@@ -302,7 +302,7 @@ async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<CustomerP
             Err(problem) => return Err(problem),
         }
     }
-    Ok(Json(CustomerPage { customers, next: next.map(|next| next.to_string()) }))
+    Ok(Json(CustomerPage { customers, next_cursor: next.map(|next| next.to_string()) }))
 }
 
 /// The response has only the id, because it is kept for retries where no erasure reaches it.

@@ -31,16 +31,11 @@ fn details(more: &[(&'static str, bool, RefOr<Schema>)]) -> RefOr<Schema> {
     shape::object(&[&own[..], more].concat())
 }
 
-fn paged(op: Op) -> Op {
-    op.query("after", shape::pattern(shape::decimal(u64::MAX)), "`next` of the previous page.")
-}
-
 fn reads() -> [Op; 3] {
-    let max = |op: Op| paged(op).query("max", shape::integer(1, PAGE_MAX), "Rows on a page; the default is 50.");
-    let list = max(get("/v1/tenants/{tenant}/customers", super::list))
+    let list = get("/v1/tenants/{tenant}/customers", super::list)
         .audited("customer.list")
         .named(TAG, "listCustomers", "List saved customers, or look one up")
-        .paged()
+        .pages(PAGE_MAX, 50)
         .says(
             "`phone`, `email`, `external_id` and `conversation` each find at most one customer, saved or not, and cannot be combined \
              with another filter.",
@@ -66,10 +61,10 @@ fn reads() -> [Op; 3] {
         .says("The id of a merged record gives the customer that it is merged into.")
         .answers::<CustomerView>(200, "The customer.")
         .tagged(&[]);
-    let contacts = max(get("/v1/tenants/{tenant}/customers/{customer}/contacts", contacts::of_customer))
+    let contacts = get("/v1/tenants/{tenant}/customers/{customer}/contacts", contacts::of_customer)
         .audited("customer.contacts")
         .named(TAG, "listCustomerContacts", "List a customer's contacts on all channels")
-        .paged()
+        .pages(PAGE_MAX, 50)
         .query("items", shape::switch(), "Include each contact's transcript.")
         .answers::<HistoryPage>(200, "A page of open and ended contacts, newest first.")
         .problems(&["history-unavailable"]);
@@ -136,10 +131,9 @@ fn for_desks() -> [Op; 3] {
     let customer = get("/v1/desk/conversations/{conversation}/customer", contacts::served_customer)
         .named("desk", "deskCustomer", "Read the customer whom the agent serves")
         .answers::<CustomerView>(200, "The customer.");
-    let contacts = paged(get("/v1/desk/conversations/{conversation}/customer/contacts", contacts::served_contacts))
+    let contacts = get("/v1/desk/conversations/{conversation}/customer/contacts", contacts::served_contacts)
         .named("desk", "deskCustomerContacts", "List that customer's contacts on all channels")
-        .query("max", shape::integer(1, contacts::DESK_PAGE), "Contacts on a page; the default is 20.")
-        .paged()
+        .pages(contacts::DESK_PAGE, contacts::DESK_PAGE)
         .answers::<HistoryPage>(200, "Up to 20 contacts with their transcripts, newest first.")
         .problems(&["history-unavailable"]);
     let merge = put("/v1/desk/conversations/{conversation}/customer/merge", contacts::merge_served)

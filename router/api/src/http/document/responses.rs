@@ -82,7 +82,7 @@ pub fn webhook_with_secret() -> Content {
 }
 
 pub fn webhooks() -> Content {
-    json(record().with("webhooks", array(webhook_fields().named("Webhook"))).texts("next?").named("WebhookList"))
+    json(record().with("webhooks", array(webhook_fields().named("Webhook"))).named("WebhookList"))
 }
 
 pub fn ping() -> Content {
@@ -92,5 +92,5 @@ pub fn ping() -> Content {
 pub fn dead_letters() -> Content {
     let event = RefOr::Ref(Ref::from_schema_name("Event"));
     let letter = record().texts("id failure").integers("attempts first_ms last_ms").with("event", event);
-    json(record().with("dead_letters", array(letter.named("DeadLetter"))).texts("next?").named("DeadLetterPage"))
+    json(record().with("dead_letters", array(letter.named("DeadLetter"))).named("DeadLetterPage"))
 }

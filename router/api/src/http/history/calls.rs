@@ -1,5 +1,6 @@
 //! Lists call records, as JSON pages or as one CSV file. Numbers and Call-IDs need the permission to read transcripts.
 
+use crate::http::paging::{AFTER, invalid_cursor};
 use super::{Context, FILTERS, agent, table, time, with_filters, zone, zoned};
 use crate::http::checks::Query;
 use crate::http::conversations::id_text;
@@ -32,7 +33,9 @@ const COLUMNS: &str = "began_at direction from to channel trunk queue agent agen
 #[derive(Serialize, ToSchema)]
 struct CallPage {
     calls: Vec<CallRow>,
-    /// Pass as `after` to get the next page; null at the end. A page may be short or empty and still have a next one.
+    /// Pass as `cursor` to get the next page; null at the end. A page may be short or empty and still have a next one.
+    next_cursor: Option<String>,
+    /// The same as `next_cursor`.
     next: Option<String>,
     /// False while the history is behind the node.
     current: bool,
@@ -92,7 +95,6 @@ pub(super) fn operation() -> Op {
     let list = get("/v1/tenants/{tenant}/calls", list)
         .audited("history.calls")
         .named("history", "listCalls", "List call records")
-        .paged()
         .says("`from` and `to` apply to a call's end. Numbers and Call-IDs, and searching by them, need the permission to read transcripts.")
         .needs(Permission::ReadFloor)
         .query("direction", shape::words(&CallDirection::ALL.map(CallDirection::slug)), "Only calls of this direction.")
@@ -101,8 +103,8 @@ pub(super) fn operation() -> Op {
         .query("number", shape::any_text(), "A part of the calling or the called number. Spaces and `+-.()` are ignored.")
         .query("call_id", shape::any_text(), "Only the call with this SIP Call-ID.")
         .query("conversation", shape::path_parameter("conversation").0, "Only this conversation.")
-        .query("after", shape::pattern("^[0-9]{1,18}-[0-9a-f]{32}-[0-9]{1,9}$"), "`next` of the previous page.")
-        .query("max", shape::integer(1, PAGE_MAX), "Calls on a page; the default is 50.")
+        .query("after", shape::pattern("^[0-9]{1,18}-[0-9a-f]{32}-[0-9]{1,9}$"), "The same as `cursor`.")
+        .pages(PAGE_MAX, 50)
         .query("format", shape::words(&FORMATS), "The default is `json`. A `csv` file has all matching calls, up to 50,000.")
         .answers::<CallPage>(200, "A page of calls, the last to end first.")
         .or_as("text/csv", shape::any_text());
@@ -110,7 +112,7 @@ pub(super) fn operation() -> Op {
 }
 
 async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Response, Problem> {
-    let own = ["direction", "trunk", "cause", "number", "call_id", "conversation", "after", "max", "format"];
+    let own = ["direction", "trunk", "cause", "number", "call_id", "conversation", "after", "cursor", "limit", "format"];
     let (tenant, query) = asked.read_at(&tenant, &[&FILTERS[..], &own].concat())?;
     let shows_numbers = match asked.api.grant(&asked.headers, Permission::ReadTranscripts) {
         Err(problem) if query.value("number").or(query.value("call_id")).is_some() => return Err(problem),
@@ -129,7 +131,8 @@ async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Response, Prob
             (true, Some(_)) => Err(Problem::parameter("from", "too many calls for one file; choose a shorter period")),
             (true, None) => file(calls),
             _ => {
-                Ok(Json(CallPage { calls: calls.collect(), next: next.map(key_text), current: context.is_current }).into_response())
+                let next = next.map(key_text);
+                Ok(Json(CallPage { calls: calls.collect(), next_cursor: next.clone(), next, current: context.is_current }).into_response())
             }
         })
     });
@@ -149,11 +152,12 @@ pub(in crate::http) async fn exported(
 }
 
 fn search(query: &Query<'_>, zone: &TimeZone, context: &Context) -> Result<CallSearch, Problem> {
-    let after = |text| key_of(text).ok_or_else(|| Problem::parameter("after", "expected `next` of the previous page"));
+    let start = query.cursor_or(AFTER)?;
+    let after = |text| key_of(text).ok_or_else(|| invalid_cursor(start));
     Ok(CallSearch {
         from: time(query, "from", zone)?,
         to: time(query, "to", zone)?,
-        after: query.value("after").map(after).transpose()?,
+        after: query.value(start).map(after).transpose()?,
         accounts: context.accounts(query)?,
         queue: context.queue(query)?,
         agent: agent(query)?.zip(context.tenure(query, zone)?),
@@ -163,7 +167,7 @@ fn search(query: &Query<'_>, zone: &TimeZone, context: &Context) -> Result<CallS
         cause: query.text("cause")?,
         number: query.text("number")?.map(|number| number.replace([' ', '+', '-', '.', '(', ')'], "")),
         call_id: query.text("call_id")?,
-        max: query.integer("max", 1..=PAGE_MAX, 50)? as usize,
+        max: query.integer("limit", 1..=PAGE_MAX, 50)? as usize,
         compared_max: COMPARED_MAX,
     })
 }

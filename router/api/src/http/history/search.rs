@@ -54,8 +54,8 @@ enum Extras {
 #[derive(Serialize, ToSchema)]
 pub(in crate::http) struct HistoryPage {
     contacts: Vec<PastContact>,
-    /// Pass as `after` to get the next page; null at the end. A page may be short or empty and still have a next one.
-    next: Option<String>,
+    /// Pass as `cursor` to get the next page; null at the end. A page may be short or empty and still have a next one.
+    next_cursor: Option<String>,
     /// False while the history or its search index is behind the node.
     current: bool,
     /// Present and true if some recent contacts are not in the search index yet, as during and after a peak. A search by `q` or
@@ -76,9 +76,7 @@ struct PastContact {
     conversation: String,
     /// 16 hexadecimal digits, if the customer is known.
     customer: Option<String>,
-    /// Decimal string.
-    account: String,
-    /// The same as a number.
+    /// The account's number.
     account_id: u32,
     /// The account's name.
     channel: Option<String>,
@@ -94,8 +92,6 @@ struct PastContact {
     ended_ms: Option<u64>,
     /// How it ended.
     exit: Option<&'static str>,
-    /// The earlier name of `exit`.
-    outcome: Option<&'static str>,
     /// With `refused`, `cancelled` or `not_connected`: why.
     reason: Option<String>,
     /// `inbound`, `outbound` or `internal`.
@@ -195,14 +191,12 @@ pub(super) fn operations() -> Vec<Op> {
     let search = get("/v1/tenants/{tenant}/history", search)
         .audited("history.search")
         .named("history", "searchHistory", "Search past contacts")
-        .paged()
         .says("`from` and `to` apply to a contact's beginning. `q`, `items` and `summaries` also need the permission to read transcripts.")
         .needs(Permission::ReadFloor)
         .query("q", shape::any_text(), "Words and numbers that all occur in a contact's messages, senders or file names.")
         .query("conversation", shape::path_parameter("conversation").0, "Only this conversation.")
         .query("reference", shape::any_text(), "Only ended contacts with this reference.")
         .query("exit", shape::words(&ALL_OUTCOMES.map(Exit::slug)), "Only contacts that ended in this way.")
-        .query("outcome", shape::words(&ALL_OUTCOMES.map(Exit::slug)), "The earlier name of `exit`.")
         .query("direction", shape::words(&DIRECTIONS.map(Direction::slug)), "Only contacts of this direction.")
         .query("tag", shape::any_text(), "Only contacts with this tag. It needs the permission to read transcripts.")
         .query("no_queue", shape::switch(), "Only contacts that have no queue.")
@@ -214,8 +208,7 @@ pub(super) fn operations() -> Vec<Op> {
         )
         .query("summaries", shape::switch(), "Include each customer's name and the last message. A page then has at most 200 contacts.")
         .query("items", shape::switch(), "Include each contact's transcript.")
-        .query("after", shape::pattern(shape::decimal(u64::MAX)), "`next` of the previous page.")
-        .query("max", shape::integer(1, PAGE_MAX), "Contacts on a page; the default is 50.")
+        .pages(PAGE_MAX, 50)
         .answers::<HistoryPage>(200, "A page of contacts, newest first.");
     let one = get("/v1/tenants/{tenant}/history/{contact}", one)
         .audited("history.read")
@@ -238,12 +231,11 @@ async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<History
             "conversation",
             "reference",
             "exit",
-            "outcome",
             "direction",
             "items",
             "summaries",
-            "after",
-            "max",
+            "cursor",
+            "limit",
         ],
     ]
     .concat();
@@ -259,14 +251,10 @@ async fn search(Path(tenant): Path<String>, asked: Asked) -> Result<Json<History
     let readings = customers::in_query(tenant, &query)?;
     wanted.conversation = query.value("conversation").map(checks::conversation).transpose()?;
     wanted.reference = query.text("reference")?;
-    let exits = ALL_OUTCOMES.map(|exit| (exit.slug(), exit));
-    wanted.outcome = match (query.choice("exit", &exits)?, query.choice("outcome", &exits)?) {
-        (Some(_), Some(_)) => return Err(Problem::parameter("outcome", "give either exit or outcome, not both")),
-        (exit, outcome) => exit.or(outcome),
-    };
+    wanted.outcome = query.choice("exit", &ALL_OUTCOMES.map(|exit| (exit.slug(), exit)))?;
     wanted.direction = query.choice("direction", &DIRECTIONS.map(|direction| (direction.slug(), direction)))?;
-    wanted.ids = Some(query.after()?).filter(|after| *after > 0).map(|after| 0..after);
-    wanted.max = query.integer("max", 1..=PAGE_MAX, 50)? as usize;
+    wanted.ids = Some(query.cursor()?).filter(|after| *after > 0).map(|after| 0..after);
+    wanted.max = query.integer("limit", 1..=PAGE_MAX, 50)? as usize;
     let context = Context::read(&asked.api, tenant).await?;
     (wanted.queue, wanted.accounts) = (context.queue(&query)?, context.accounts(&query)?);
     if query.switch("no_queue")? && wanted.queue.replace(tidegate_model::QueueName::NONE).is_some() {
@@ -319,7 +307,7 @@ impl HistoryPage {
     /// The newest `max` contacts of two pages that begin at the same place.
     fn joined(mut self, other: Self, max: usize) -> Self {
         let number = |id: &String| id.parse::<u64>().unwrap_or(0);
-        let mut next = [&self.next, &other.next].into_iter().flatten().map(number).max();
+        let mut next = [&self.next_cursor, &other.next_cursor].into_iter().flatten().map(number).max();
         self.contacts.extend(other.contacts);
         self.contacts.retain(|contact| Some(number(&contact.contact)) >= next);
         self.contacts.sort_by_key(|contact| std::cmp::Reverse(number(&contact.contact)));
@@ -328,7 +316,7 @@ impl HistoryPage {
             self.contacts.truncate(max);
             next = self.contacts.last().map(|last| number(&last.contact));
         }
-        Self { next: next.map(|next| next.to_string()), ..self }
+        Self { next_cursor: next.map(|next| next.to_string()), ..self }
     }
 }
 
@@ -404,9 +392,9 @@ async fn page(
             let sender = sender.filter(|_| extras == Extras::ForDesk);
             PastContact { sender, customer_name, preview, items, ..row(found, &context, with_attributes) }
         };
-        let (contacts, next) = (found.into_iter().map(row).collect(), next.map(|next| next.0.to_string()));
+        let (contacts, next_cursor) = (found.into_iter().map(row).collect(), next.map(|next| next.0.to_string()));
         let indexing = unindexed.is_some();
-        Ok((HistoryPage { contacts, next, current: context.is_current && !indexing, indexing, unindexed }, whose))
+        Ok((HistoryPage { contacts, next_cursor, current: context.is_current && !indexing, indexing, unindexed }, whose))
     });
     let (mut page, whose) = read.await?;
     if with_summaries {
@@ -447,7 +435,6 @@ fn row(Found { contact, segments, snippet, data, .. }: Found, context: &Context,
         contact: contact.id.0.to_string(),
         conversation: id_text(contact.conversation),
         customer: (!contact.customer.is_none()).then(|| format!("{:016x}", contact.customer.0)),
-        account: contact.account.0.to_string(),
         account_id: contact.account.0,
         channel: context.account(contact.account),
         queue: name(contact.queue.0),
@@ -457,7 +444,6 @@ fn row(Found { contact, segments, snippet, data, .. }: Found, context: &Context,
         assigned_ms: ms(contact.assigned_at),
         ended_ms: ms(contact.ended_at),
         exit: contact.exit.map(Exit::slug),
-        outcome: contact.exit.map(Exit::slug),
         reason: contact.exit.and_then(|exit| name(exit.reason().0)),
         agent: (!contact.agent.is_none()).then(|| contact.agent.0.to_string()),
         agent_name: context.agent(contact.agent, accepted_at.unwrap_or(contact.began_at)),

@@ -7,7 +7,7 @@ mod update;
 
 pub(super) use operations::{creation_fields, operations, with_filters};
 pub(super) use rules::Routing;
-pub(super) use times::{TIME_BYTES_MAX, read_time};
+pub(super) use times::read_time;
 
 use super::conversations::{self, ACT_BYTES_MAX, Begun, CUSTOMER_BYTES_MAX, id_text};
 use super::idempotency::{self, Answer, Key};

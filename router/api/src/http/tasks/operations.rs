@@ -1,6 +1,6 @@
 //! The routes of tasks, and the shapes of their requests.
 
-use super::times::{START_IN_MS, TIME_BYTES_MAX, TIMEOUT_MS};
+use super::times::{START_IN_MS, TIMEOUT_MS};
 use super::{ATTRIBUTES_BYTES_MAX, ContactChanged, REFERENCE_BYTES_MAX};
 use crate::http::conversations::{Begun, CUSTOMER_BYTES_MAX};
 use crate::http::op::{Declare, Op, patch, post};
@@ -40,7 +40,6 @@ pub(in crate::http) fn creation_fields(needs_customer: bool) -> Vec<Field> {
         ("preferred", false, id()),
         ("preferred_agents", false, shape::list(agent, PREFERRED_AGENTS_MAX)),
         ("tags", false, shape::list(name(), REQUEST_TAGS_MAX)),
-        ("start_at", false, shape::line(1, TIME_BYTES_MAX)),
         ("start_at_ms", false, shape::integer(0, shape::TIME_MS_MAX)),
         ("start_in_ms", false, shape::signed(*START_IN_MS.start(), *START_IN_MS.end())),
         ("timeout_ms", false, shape::signed(*TIMEOUT_MS.start(), *TIMEOUT_MS.end())),
@@ -64,7 +63,7 @@ pub(in crate::http) fn operations() -> Vec<Op> {
         .says(format!(
             "The contact gets a conversation of its own, so a customer can have several open. `attributes` is any JSON object of up to \
              {ATTRIBUTES_BYTES_MAX} bytes. The policy's routing rules choose the queue, class and skills that the request leaves out. \
-             With `start_at_ms`, `start_at` (an RFC 3339 time) or `start_in_ms`, it enters its queue only then. `timeout_ms` replaces \
+             With `start_at_ms` or `start_in_ms`, it enters its queue only then. `timeout_ms` replaces \
              the queue's `gives_up_after`."
         ))
         .keyed(true)

@@ -1,4 +1,4 @@
-//! Times in requests: a task's start and timeout, and any time that may be given as a delay or as a date.
+//! Times in requests: a task's start and timeout, and any time that may be given as a delay or as a timestamp.
 
 use crate::http::json::Fields;
 use crate::http::shape::TIME_MS_MAX;
@@ -8,8 +8,6 @@ use tidegate_model::input::FirstOwner;
 use tidegate_model::task::TASK_DURATION_MAX;
 use tidegate_model::{Millis, Timestamp};
 
-/// Longest RFC 3339 time.
-pub(in crate::http) const TIME_BYTES_MAX: usize = 64;
 pub(super) const START_IN_MS: RangeInclusive<i64> = 0..=TASK_DURATION_MAX.0.cast_signed();
 pub(super) const TIMEOUT_MS: RangeInclusive<i64> = 1_000..=TASK_DURATION_MAX.0.cast_signed();
 
@@ -26,14 +24,13 @@ pub(super) struct Times {
 impl Times {
     /// Whether a request has any of their fields.
     pub(super) fn are_in(fields: &Fields) -> bool {
-        ["start_at", "start_at_ms", "start_in_ms", "timeout_ms"].into_iter().any(|name| fields.has(name))
+        ["start_at_ms", "start_in_ms", "timeout_ms"].into_iter().any(|name| fields.has(name))
     }
 
     pub(super) fn read(fields: &Fields, with: FirstOwner, clock: Clock) -> Result<Self, Problem> {
-        let starts_at = read_time(fields, ("start_in_ms", START_IN_MS), ["start_at", "start_at_ms"], clock)?;
+        let starts_at = read_time(fields, ("start_in_ms", START_IN_MS), "start_at_ms", clock)?;
         if starts_at.is_some_and(|at| at.since(clock.0) > TASK_DURATION_MAX) {
-            let field = if fields.has("start_at_ms") { "/start_at_ms" } else { "/start_at" };
-            return Err(Problem::field(field, "expected a time at most 366 days from now"));
+            return Err(Problem::field("/start_at_ms", "expected a time at most 366 days from now"));
         }
         if starts_at.is_some() && with == FirstOwner::Bot {
             return Err(Problem::field("/with", "a contact with a start time cannot begin with a bot"));
@@ -43,27 +40,20 @@ impl Times {
     }
 }
 
-/// The log time that a request names: as milliseconds from now in the field `delay`, as an RFC 3339 time in `date`, or as a timestamp in
-/// `date_ms`.
+/// The log time that a request names: as milliseconds from now in the field `delay`, or as a real time in the field `timestamp`.
 pub(in crate::http) fn read_time(
     fields: &Fields,
     (delay, range): (&'static str, RangeInclusive<i64>),
-    [date, date_ms]: [&'static str; 2],
+    timestamp: &'static str,
     (now, offset_ms): Clock,
 ) -> Result<Option<Timestamp>, Problem> {
-    let only_one = |name: &str| Problem::field(format!("/{name}"), format!("give only one of {delay}, {date} and {date_ms}"));
-    let real_ms = match (fields.has(delay), fields.optional_text(date, 1..=TIME_BYTES_MAX)?, fields.has(date_ms)) {
-        (false, None, false) => return Ok(None),
-        (true, None, false) => return Ok(Some(now + Millis(fields.integer(delay, range, None)?.unsigned_abs()))),
-        (false, None, true) => fields.integer(date_ms, 0..=TIME_MS_MAX.cast_signed(), None)?,
-        (false, Some(text), false) => match text.parse::<jiff::Timestamp>() {
-            Ok(real) => real.as_millisecond().max(0),
-            Err(_) => {
-                return Err(Problem::field(format!("/{date}"), "expected an RFC 3339 time, such as 2030-01-31T09:00:00+08:00"));
-            }
-        },
-        (_, Some(_), _) => return Err(only_one(date)),
-        (true, None, true) => return Err(only_one(date_ms)),
-    };
-    Ok(Some(Timestamp(real_ms.unsigned_abs()).shifted(offset_ms.saturating_neg())))
+    match (fields.has(delay), fields.has(timestamp)) {
+        (false, false) => Ok(None),
+        (true, false) => Ok(Some(now + Millis(fields.integer(delay, range, None)?.unsigned_abs()))),
+        (false, true) => {
+            let real_ms = fields.integer(timestamp, 0..=TIME_MS_MAX.cast_signed(), None)?;
+            Ok(Some(Timestamp(real_ms.unsigned_abs()).shifted(offset_ms.saturating_neg())))
+        }
+        (true, true) => Err(Problem::field(format!("/{timestamp}"), format!("give either {delay} or {timestamp}, not both"))),
+    }
 }

@@ -115,9 +115,7 @@ pub(super) fn operations() -> Vec<Op> {
             .query("q", shape::any_text(), "Words and numbers that all occur in a contact.")
             .query("conversation", shape::path_parameter("conversation").0, "A conversation that the agent serves.")
             .query("scope", shape::words(&["own", "team"]), "`team` adds all contacts of the agent's queues with `team_access`.")
-            .query("after", shape::pattern(shape::decimal(u64::MAX)), "`next` of the previous page.")
-            .query("max", shape::integer(1, CONTACTS_PAGE), "Contacts on a page; the default is 20.")
-            .paged()
+            .pages(CONTACTS_PAGE, CONTACTS_PAGE)
             .answers::<HistoryPage>(200, "Up to 20 contacts with their transcripts, newest first.")
             .problems(&["history-unavailable", "audit-failed"]),
     ];
@@ -259,12 +257,12 @@ async fn tag(Path(conversation): Path<String>, desk: Desk, headers: HeaderMap, b
 }
 
 async fn contacts(desk: Desk) -> Result<Json<HistoryPage>, Problem> {
-    let (query, mut wanted) = (desk.query(&["q", "conversation", "scope", "after", "max"])?, Search::default());
+    let (query, mut wanted) = (desk.query(&["q", "conversation", "scope", "cursor", "limit"])?, Search::default());
     let is_for_team = query.choice("scope", &[("own", false), ("team", true)])?.unwrap_or(false);
     wanted.text = query.text("q")?.filter(|text| !text.trim().is_empty());
     wanted.with_items = true;
-    wanted.max = query.integer("max", 1..=CONTACTS_PAGE, CONTACTS_PAGE)? as usize;
-    wanted.ids = Some(query.after()?).filter(|after| *after > 0).map(|after| 0..after);
+    wanted.max = query.integer("limit", 1..=CONTACTS_PAGE, CONTACTS_PAGE)? as usize;
+    wanted.ids = Some(query.cursor()?).filter(|after| *after > 0).map(|after| 0..after);
     match query.value("conversation") {
         Some(text) => {
             let conversation = desk.served(text).await?.0;

@@ -4,7 +4,6 @@ use super::capacity::{self, is_ready};
 use super::port;
 use crate::http::names::Names;
 use crate::http::op::{Declare, Op, get};
-use crate::http::paging::Paging;
 use crate::http::request::Asked;
 use crate::http::{Api, shape, wall};
 use axum::Json;
@@ -50,6 +49,8 @@ struct LiveView {
     of: usize,
     /// One page of them, by name.
     agents: Vec<LiveAgent>,
+    /// Pass as `cursor` to get the next page; null at the end.
+    next_cursor: Option<String>,
 }
 
 /// A channel account's open contacts.
@@ -133,13 +134,11 @@ pub(super) fn operations() -> Vec<Op> {
     vec![
         get("/v1/tenants/{tenant}/live", live)
             .named("queues", "readLive", "Get queues, channels and agents as they are now")
-            .paged_by(Paging::Offset("agents"))
             .needs(Permission::ReadFloor)
             .query("q", shape::any_text(), "Only agents whose name holds this.")
             .query("state", shape::words(&STATES), "Only agents in this state.")
             .query("queue", shape::any_text(), "The queue that `available` refers to.")
-            .query("offset", shape::integer(0, u32::MAX.into()), "Agents to skip.")
-            .query("max", shape::integer(1, PAGE_MAX), "Agents on a page; the default is 100.")
+            .pages(PAGE_MAX, 100)
             .answers::<LiveView>(200, "The view."),
         get("/v1/tenants/{tenant}/channels", channels)
             .named("accounts", "listChannels", "List channel accounts with their kind and health")
@@ -238,8 +237,9 @@ async fn channels(Path(tenant): Path<String>, asked: Asked) -> Result<Json<Chann
 }
 
 async fn live(Path(tenant): Path<String>, asked: Asked) -> Result<Json<LiveView>, Problem> {
-    let (tenant, query) = asked.read_at(&tenant, &["q", "state", "queue", "offset", "max"])?;
-    let (offset, max) = (query.integer("offset", 0..=u32::MAX.into(), 0)?, query.integer("max", 1..=PAGE_MAX, 100)?);
+    let (tenant, query) = asked.read_at(&tenant, &["q", "state", "queue", "cursor", "limit"])?;
+    let start = query.cursor()? as usize;
+    let limit = query.integer("limit", 1..=PAGE_MAX, 100)? as usize;
     let (part, wanted) = (query.text("q")?, query.choice("state", &STATES.map(|state| (state, state)))?);
     let (api, node) = (&asked.api, asked.api.node(tenant));
     let queue = query.text("queue")?.map(|name| QueueName::of(&name));
@@ -267,7 +267,8 @@ async fn live(Path(tenant): Path<String>, asked: Asked) -> Result<Json<LiveView>
         available: is_ready(&person.view) && person.free > 0,
         ai: person.is_ai,
     };
-    let agents = people.iter().skip(offset as usize).take(max as usize).map(agent).collect();
+    let agents = people.iter().skip(start).take(limit).map(agent).collect();
+    let next_cursor = Some(start.saturating_add(limit)).filter(|end| *end < people.len()).map(|end| end.to_string());
     let (open, pending) = (node.live().by_account(tenant), tidegate_node::internal::pending_by_account(node.live(), tenant));
     let channel = |ChannelRow { account, name, kind, .. }| {
         let [waiting, in_service, other] = open.get(&AccountId(account)).copied().unwrap_or_default();
@@ -276,5 +277,5 @@ async fn live(Path(tenant): Path<String>, asked: Asked) -> Result<Json<LiveView>
     };
     let channels = accounts(api, tenant).await?.into_iter().map(channel).collect();
     let queues = queues(api, tenant).await?;
-    Ok(Json(LiveView { at_ms: node.cell().log_time().0, queues, channels, states, of: people.len(), agents }))
+    Ok(Json(LiveView { at_ms: node.cell().log_time().0, queues, channels, states, of: people.len(), agents, next_cursor }))
 }

@@ -3,6 +3,7 @@
 //! An agent's mentions are one replicated document, [`Stored`]. It holds only ids, and a note's text is read from the transcript, so
 //! erasure and retention apply. A change of the document changes the version of the agent's list "mine", which wakes their desk.
 
+use crate::http::paging::AFTER;
 use super::desk::{Desk, declare};
 use super::live::{self, Person};
 use super::{BODY_BYTES_MAX, port};
@@ -122,13 +123,12 @@ pub(super) fn operations() -> Vec<Op> {
             .answers::<MentionList>(200, "The agent's mentions."),
         get("/v1/desk/conversations/{conversation}/messages", messages)
             .named("desk", "deskMessages", "Read a conversation without a claim")
-            .paged()
             .says(
                 "The agent may read one that they serve, keep or kept last, one in their unassigned list or their mentions, and \
                  one of their queues with `team_access`. A read of one that is not their own is in the audit log.",
             )
             .query("after", shape::integer(0, u32::MAX.into()), "An item number; 0 starts at the beginning.")
-            .query("max", shape::integer(1, PAGE_MAX), "Items of the page; 100 by default.")
+            .pages(PAGE_MAX, 100)
             .answers::<TranscriptPage>(200, "One page of the transcript.")
             .problems(&["unknown-conversation", "audit-failed"]),
     ];
@@ -346,8 +346,9 @@ async fn is_mentioned(desk: &Desk, conversation: ConversationId) -> Result<bool,
 }
 
 async fn messages(Path(conversation): Path<String>, desk: Desk) -> Result<Json<TranscriptPage>, Problem> {
-    let (query, id, seat) = (desk.query(&["after", "max"])?, checks::conversation(&conversation)?, desk.seat);
-    let (after, max) = (query.integer("after", 0..=u32::MAX.into(), 0)? as u32, query.integer("max", 1..=PAGE_MAX, 100)? as usize);
+    let (query, id, seat) = (desk.query(&["after", "cursor", "limit"])?, checks::conversation(&conversation)?, desk.seat);
+    let after = query.integer(query.cursor_or(AFTER)?, 0..=u32::MAX.into(), 0)? as u32;
+    let max = query.integer("limit", 1..=PAGE_MAX, 100)? as usize;
     let rights = desk.api.node(desk.tenant).query(desk.tenant, move |machine| {
         let has_claim = machine.seat_snapshot(seat).is_some_and(|seen| seen.claims.iter().any(|claim| claim.conversation == id));
         let is_own = has_claim || machine.is_assignee(seat, id);
