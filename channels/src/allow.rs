@@ -1,7 +1,7 @@
 //! What the visitors of an inbox may ask for when they begin a contact.
 
-use crate::problem::Problem;
 use std::collections::BTreeSet;
+use tidegate_http::Problem;
 use tidegate_model::input::ContactRequest;
 use tidegate_model::name::symbol;
 

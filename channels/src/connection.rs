@@ -3,7 +3,8 @@
 //! `connection_methods` is a macro because each machine has public `Act` and `ServerFrame` types of its own, and the methods are inherent.
 
 use crate::json::Object;
-use crate::problem::Problem;
+use crate::problem;
+use tidegate_http::Problem;
 use tidegate_model::Millis;
 use tidegate_model::output::Outcome;
 
@@ -61,8 +62,8 @@ pub(crate) fn acknowledged(
     match outcome {
         Outcome::Done { contact, n } => Ok(("done", (!contact.is_none()).then_some(contact.0), n)),
         Outcome::Duplicate { n } => Ok(("duplicate", None, n)),
-        Outcome::Conflict => Err(Problem::conflict(id)),
-        Outcome::Refused(refusal) => Err(Problem::refused(refusal, reason)),
+        Outcome::Conflict => Err(problem::conflict(id)),
+        Outcome::Refused(refusal) => Err(problem::refused(refusal, reason)),
         _ => Err(Problem::of("internal", "this version does not recognise the outcome")),
     }
 }
@@ -194,7 +195,7 @@ macro_rules! connection_methods {
                 self.busy(Some(id), retry_after);
                 return self.give_back(retry_after);
             }
-            self.refuse(Some(id), &Problem::port(error));
+            self.refuse(Some(id), &problem::of_port(error));
             if matches!(error, PortError::Closed | PortError::LogFailed) {
                 self.give_back(Millis(1_000));
                 self.close(close::RESTART, "this node is not accepting requests");

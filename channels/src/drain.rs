@@ -1,7 +1,8 @@
 //! [`Drain`] tells a service's connections that the node goes down or sheds its clients, and waits for them to end.
 
-use crate::problem::Problem;
+use crate::problem;
 use std::sync::atomic::{AtomicBool, Ordering};
+use tidegate_http::Problem;
 use tidegate_model::Millis;
 use tidegate_model::port::{BoxFuture, PortError};
 use tokio::sync::watch;
@@ -25,7 +26,7 @@ impl Drain {
 
     /// Refuses a request while clients are sent away.
     pub(crate) fn check(&self) -> Result<(), Problem> {
-        self.retry_after().map_or(Ok(()), |after| Err(Problem { retry_after: Some(after), ..Problem::port(&PortError::Closed) }))
+        self.retry_after().map_or(Ok(()), |after| Err(problem::of_port(&PortError::Closed).after(after)))
     }
 
     /// A drain waits until the receiver is dropped.

@@ -104,7 +104,7 @@ pub fn handle(shared: Arc<Shared>, web: Arc<WebService>, desk: Arc<DeskService>,
 /// As [`Host::customer`], and refuses an anonymous token once its visitor has signed in. Use it before acting for them.
 pub async fn current_customer(host: &Host, headers: &HeaderMap) -> Result<CustomerGrant, Problem> {
     let grant = host.customer(headers)?;
-    crate::web::sign_in::check_once(&*host.ports.ingress, &grant).await.map_err(|problem| Problem::from(&problem))?;
+    crate::web::sign_in::check_once(&*host.ports.ingress, &grant).await?;
     Ok(grant)
 }
 

@@ -3,8 +3,9 @@
 //! After the known fields are taken, whatever is left is refused with the nearest known name. Use [`Object::parse`], the takers,
 //! then [`Object::finish`].
 
-use crate::problem::{Problem, clip};
+use crate::problem::clip;
 use std::borrow::Cow;
+use tidegate_http::Problem;
 use tidegate_http::json::{self, Json};
 
 /// Nesting that a frame may have.

@@ -1,7 +1,7 @@
 //! Checks a connection's token for as long as the connection lives.
 
-use crate::problem::Problem;
 use crate::shared::Shared;
+use tidegate_http::Problem;
 use tidegate_model::Timestamp;
 use tidegate_model::port::{AuthError, Authenticator};
 

@@ -2,12 +2,12 @@
 
 use crate::config::FRAME_BYTES_MAX;
 use crate::item::to_json;
-use crate::problem::Problem;
 use axum::body::to_bytes;
 use axum::extract::Request;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
+use tidegate_http::Problem;
 
 /// What a handler answers.
 pub(crate) type Reply = Result<Response, Problem>;

@@ -9,7 +9,7 @@ pub(crate) mod placement;
 use crate::bucket::Bucket;
 use crate::config::{Config, ConfigError, WebLimits, origin_allowed};
 use crate::gauges::{Counters, Gauge, Level, Slot, bump};
-use crate::problem::Problem;
+use crate::problem;
 use crate::request::bearer;
 use admitted::Admitted;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, header, request};
@@ -20,6 +20,7 @@ use placement::Placement;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use tidegate_http::Problem;
 use tidegate_model::port::{AgentGrant, AuthError, Authenticator, CustomerGrant, Ingress, PortError, SeatPort};
 use tidegate_model::{ConversationId, Millis, TenantId, Timestamp};
 use tokio::time::Instant;
@@ -82,11 +83,11 @@ impl Rates {
                 self.buckets.retain(|_, bucket| !bucket.is_full(now));
             }
             if self.buckets.len() >= self.limits.connections {
-                return Err(Problem::busy(Millis(1_000)));
+                return Err(problem::busy(Millis(1_000)));
             }
         }
         let fresh = || Bucket::new(self.limits.frames_per_second, self.limits.frames_burst, now);
-        self.buckets.entry((grant.tenant, grant.conversation)).or_insert_with(fresh).take(now).map_err(Problem::rate)
+        self.buckets.entry((grant.tenant, grant.conversation)).or_insert_with(fresh).take(now).map_err(problem::rate_limited)
     }
 }
 
@@ -130,7 +131,7 @@ impl Shared {
 
     /// Refuses a tenant that this node may not serve, or not yet.
     pub(crate) fn check_placement(&self, tenant: TenantId) -> Result<(), Problem> {
-        self.placement.get().map_or(Ok(()), |placement| placement.check(tenant).map_err(Problem::from_details))
+        self.placement.get().map_or(Ok(()), |placement| placement.check(tenant))
     }
 
     /// Lets the pages of the inboxes' origins call the routes of customers.
@@ -155,7 +156,7 @@ impl Shared {
     pub(crate) fn place(&self, level: &Arc<Level>, retry_after: Millis) -> Result<Slot, Problem> {
         level.slot().ok_or_else(|| {
             bump(&self.counters.connections_refused);
-            Problem::busy(retry_after)
+            problem::busy(retry_after)
         })
     }
 
@@ -207,7 +208,7 @@ impl Shared {
     /// Counts a token that was refused.
     pub(crate) fn bad_token(&self, error: AuthError) -> Problem {
         bump(&self.counters.tokens_refused);
-        Problem::auth(error)
+        problem::of_auth(error)
     }
 
     /// Checks a customer's token and whether its inbox takes this origin.
@@ -222,7 +223,7 @@ impl Shared {
     /// The inbox of a grant if it exists and takes this origin, and whether the customer may write to it.
     pub(crate) fn check_grant(&self, grant: &CustomerGrant, origin: Option<&str>) -> Result<(Arc<LiveInbox>, bool), Problem> {
         self.check_placement(grant.tenant)?;
-        self.ingress.check_active(grant.tenant).map_err(|error| Problem::port(&error))?;
+        self.ingress.check_active(grant.tenant).map_err(|error| problem::of_port(&error))?;
         let live = self.inbox_of(grant)?;
         self.check_origin(&live.inbox.origins, origin)?;
         let may_write = !live.inbox.verified_only || !grant.customer.is_none();
@@ -261,7 +262,7 @@ impl Shared {
     pub(crate) async fn check_generation(&self, grant: &AgentGrant, generation: Option<u32>) -> Result<(), Problem> {
         let active = self.ingress.check_active(grant.tenant);
         if active == Err(PortError::Deleted) || (active.is_ok() && generation.is_none()) {
-            return active.map_err(|error| Problem::port(&error));
+            return active.map_err(|error| problem::of_port(&error));
         }
         let mut status = self.desk_port.status(grant.tenant, grant.seat).await;
         // A busy cell, or a tenant on its way to another one, is no reason to close a desk.
@@ -273,7 +274,7 @@ impl Shared {
             status = self.desk_port.status(grant.tenant, grant.seat).await;
         }
         if !status.as_ref().is_ok_and(|status| status.is_in_call) {
-            active.map_err(|error| Problem::port(&error))?;
+            active.map_err(|error| problem::of_port(&error))?;
         }
         match status {
             // A later generation is fine: this node has not seen it yet.
@@ -283,7 +284,7 @@ impl Shared {
             }
             // The command that follows is refused if no node has the tenant.
             Ok(_) | Err(PortError::Unknown) => Ok(()),
-            Err(error) => Err(Problem::port(&error)),
+            Err(error) => Err(problem::of_port(&error)),
         }
     }
 }

@@ -14,6 +14,7 @@ use hyper::upgrade::Upgraded;
 use hyper_util::rt::TokioIo;
 use std::future::{Future, pending, poll_fn};
 use std::time::Duration;
+use tidegate_http::Problem;
 use tidegate_model::Millis;
 use tidegate_model::port::BoxFuture;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -30,7 +31,6 @@ use tokio_tungstenite::tungstenite::protocol::{CloseFrame, Message, Role, WebSoc
 use crate::config::FRAME_BYTES_MAX;
 use crate::connection::close;
 use crate::gauges::{Counters, bump};
-use crate::problem::Problem;
 use crate::wakeup::Gate;
 
 /// Read buffer of a connection, in bytes: idle connections should be cheap.

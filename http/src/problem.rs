@@ -16,7 +16,7 @@ use tidegate_model::problem as table;
 use tidegate_model::time::Millis;
 
 /// A problem.
-#[derive(Clone, PartialEq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Problem {
     /// Last part of the type's URN.
     pub slug: &'static str,

@@ -6,8 +6,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_ai::gate::GateLimits;
-use tidegate_ai::mind::{Fault, Question, Reply};
-use tidegate_ai::{AiAgent, Mind, Modes, Ports, serve};
+use tidegate_ai::internal::{Answer, Answering, Audience, Finding};
+use tidegate_ai::mind::{Fault, Question};
+use tidegate_ai::{AiAgent, Modes, Ports, serve};
 use tidegate_answers::dialogue::{Found, Mode, Patience};
 use tidegate_journal::RealDisk;
 use tidegate_model::codec::Entry;
@@ -22,7 +23,7 @@ use tidegate_router::cell::CellConfig;
 use tidegate_router::live::LiveConfig;
 use tidegate_router::node::{Node, NodeConfig, NodeHandle, PolicyText, TenantConfig};
 use tidegate_sim::twin::{Keep, Witness, journal};
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 use tokio::task::JoinHandle;
 
 const TENANT: TenantId = TenantId(1);
@@ -31,8 +32,8 @@ const ACCOUNT: AccountId = AccountId(1);
 
 struct Down;
 
-impl Mind for Down {
-    fn ask(&self, _: Question) -> BoxFuture<Result<Reply, Fault>> {
+impl Answering for Down {
+    fn answer(&self, _: Question, _: Audience) -> BoxFuture<Result<Answer, Fault>> {
         Box::pin(std::future::ready(Err(Fault::Failed("503".into()))))
     }
 }
@@ -40,11 +41,11 @@ impl Mind for Down {
 /// Answers everything.
 struct Sure;
 
-impl Mind for Sure {
-    fn ask(&self, _: Question) -> BoxFuture<Result<Reply, Fault>> {
+impl Answering for Sure {
+    fn answer(&self, _: Question, _: Audience) -> BoxFuture<Result<Answer, Fault>> {
         let found =
             Found { text: "Open the order and press Track.".into(), source: Some("track".into()), intent: None, mode: Mode::Alone };
-        Box::pin(std::future::ready(Ok(Reply { found: Some(found), tokens: 0 })))
+        Box::pin(std::future::ready(Ok(Answer { finding: Finding::Written(found, Vec::new()), ..Answer::default() })))
     }
 }
 
@@ -115,7 +116,7 @@ impl Witness for Heard {
 /// The AI agent, once it is ready; it serves until it is told to stop.
 async fn seated(
     node: &NodeHandle,
-    mind: Arc<dyn Mind>,
+    mind: Arc<dyn Answering>,
     silence: Millis,
 ) -> (oneshot::Sender<()>, JoinHandle<Result<(), tidegate_ai::AiError>>) {
     let ports = Ports { tenant: TENANT, seat: SEAT, run: 1 << 64, seats: Arc::new(node.clone()), ingress: Arc::new(node.clone()) };
@@ -130,7 +131,7 @@ async fn seated(
         limits: GateLimits { slots: 5, faults_max: 1, ..GateLimits::default() },
     };
     let (stop, stopped) = oneshot::channel::<()>();
-    let served = tokio::spawn(serve(ports, agent, mind, async {
+    let served = tokio::spawn(serve(ports, watch::channel(agent).1, mind, None, async {
         let _ = stopped.await;
     }));
     // Whoever comes before the seat is there goes to people at once: the policy's first step is skipped without one.
@@ -164,9 +165,9 @@ async fn a_customer_who_falls_silent_was_not_served() {
 /// A mind that has no answer to anything.
 struct Unsure;
 
-impl Mind for Unsure {
-    fn ask(&self, _: Question) -> BoxFuture<Result<Reply, Fault>> {
-        Box::pin(async { Ok(Reply { found: None, tokens: 0 }) })
+impl Answering for Unsure {
+    fn answer(&self, _: Question, _: Audience) -> BoxFuture<Result<Answer, Fault>> {
+        Box::pin(async { Ok(Answer::default()) })
     }
 }
 

@@ -2,10 +2,10 @@
 //!
 //! The order is: a sure entry, a language model's answer that cites its sources, a passage for an agent, entries to choose from.
 
-use crate::answering::{Answer, Answering, Audience, FaqAnswer, Finding, Matching};
+use crate::answering::{Answer, Answering, Audience, FaqAnswer, Finding, Matching, TIMEOUT_WITHOUT_MODEL};
 use crate::embedder::{Corpus, Embedder, Progress};
 use crate::library::{InternalExcerpt, Library};
-use crate::mind::{Faqs, Fault, Line, Mind, Question, Reply, Speaker};
+use crate::mind::{Faqs, Fault, Line, Question, Speaker};
 use crate::writer::{Evidence, Writer, spoken, with_citations};
 use std::future::ready;
 use std::sync::Arc;
@@ -20,7 +20,6 @@ use tidegate_model_client::assist::{Costly, SOURCES_MAX, summary};
 use tidegate_model_client::client::{Client, NoAnswer};
 use tidegate_model_client::internal::{PictureError, describe};
 
-const WITHOUT_MODEL: Duration = Duration::from_secs(20);
 /// Added to the client's own limit, so that the client's error is the one reported.
 const BEYOND_MODEL: Duration = Duration::from_secs(5);
 /// Passages in a search, and nearest entries in an answer.
@@ -241,21 +240,10 @@ impl Answering for Answerer {
         let client = self.vision.clone();
         Box::pin(async move { describe(client.as_deref().ok_or(PictureError::NoModel)?, &picture, is_chinese).await })
     }
-}
-
-impl Mind for Answerer {
-    fn ask(&self, question: Question) -> BoxFuture<Result<Reply, Fault>> {
-        let answer = self.answer(question, Audience::Customer);
-        Box::pin(async move { answer.await.map(Answer::into_reply) })
-    }
 
     fn timeout(&self) -> Duration {
         let embedding = self.embedder.as_ref().map(|embedder| embedder.timeout()).unwrap_or_default();
-        embedding + self.writer.as_ref().map_or(WITHOUT_MODEL, |writer| writer.client.timeout() + BEYOND_MODEL)
-    }
-
-    fn sure(&self, text: &str) -> Option<Found> {
-        self.faqs.find(text)
+        embedding + self.writer.as_ref().map_or(TIMEOUT_WITHOUT_MODEL, |writer| writer.client.timeout() + BEYOND_MODEL)
     }
 
     fn summary(&self, lines: Vec<Line>) -> BoxFuture<Option<String>> {
@@ -264,5 +252,83 @@ impl Mind for Answerer {
             let (writer, lines) = (writer?, lines.iter().map(spoken).collect::<Vec<_>>());
             summary(&writer.client, &lines).await.ok()?.value.ok().map(|written| written.draft().to_owned())
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tidegate_answers::answer::Answers;
+    use tidegate_answers::faq::{Faq, Format};
+    use tidegate_model_client::client::{Provider, Setup};
+    use tidegate_model_client::standin::{Play, Standin};
+    use tidegate_model_client::written::Outward;
+
+    const FAQ: &str = r#"
+[[entry]]
+id = "refund-time"
+intent = "refund"
+questions = ["How long does a refund take?", "Where is my refund?", "When do I get my money back?"]
+answer = "Seven days."
+[[entry]]
+id = "complaint"
+person = true
+questions = ["I want to complain about a refund", "Where can I complain?", "This is a complaint"]
+answer = "A colleague sees to it."
+"#;
+
+    fn answerer(standin: &Standin) -> Answerer {
+        let (faq, _) = Faq::read(FAQ.as_bytes(), Format::Toml).expect("a FAQ");
+        let setup = Setup::new(vec![Provider::new("standin", &standin.address(), "any")]);
+        let client = Arc::new(Client::in_memory(setup, standin).expect("a client"));
+        let writer = Writer { client, outward: Outward::default(), least: Mode::Assisted, guidance: Arc::default() };
+        Answerer { faqs: Arc::new(Faqs::new([Answers::new(faq)])), writer: Some(writer), ..Answerer::default() }
+    }
+
+    async fn ask(answerer: &Answerer, text: &str) -> Result<Option<Found>, Fault> {
+        let question = Question { text: text.to_owned(), before: Vec::new() };
+        answerer.answer(question, Audience::Customer).await.map(Answer::into_found)
+    }
+
+    /// A question that shares a word with both entries, and is neither's.
+    const UNSURE: &str =
+        "my sister wants to complain, she paid for the shoes by card, does the refund go to her bank or would it be mine";
+
+    /// The number by which the model knows an entry, in marks.
+    fn mark(answerer: &Answerer, id: &str) -> String {
+        let near = match_entries(answerer.faqs.all(), UNSURE, None, SOURCES_MAX).nearest;
+        format!("[{}]", 1 + near.iter().position(|near| near.entry.id == id).expect("near"))
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_model_is_asked_where_the_faq_is_not_sure() {
+        let standin = Standin::in_memory();
+        let answerer = answerer(&standin);
+        let sure = ask(&answerer, "How long does a refund take?").await.expect("an answer");
+        assert_eq!(sure.map(|found| found.text), Some("Seven days.".to_owned()));
+        assert_eq!(ask(&answerer, "0").await, Ok(None));
+        assert_eq!(standin.seen().len(), 0, "neither costs a question");
+
+        let (refund, complaint) = (mark(&answerer, "refund-time"), mark(&answerer, "complaint"));
+        standin.play([Play::saying(&format!("It goes back within seven days {refund}."), Duration::ZERO)]);
+        let found = ask(&answerer, UNSURE).await.expect("an answer").expect("a draft");
+        assert_eq!((found.text.as_str(), found.mode), ("It goes back within seven days.", Mode::Assisted));
+        assert_eq!((found.source.as_deref(), found.intent.as_deref()), (Some("refund-time"), Some("refund")));
+        // Whatever also stands on a source that is people's is theirs.
+        standin.play([Play::saying(&format!("Seven days {refund}, or complain {complaint}."), Duration::ZERO)]);
+        assert_eq!(ask(&answerer, UNSURE).await.expect("an answer").expect("a draft").mode, Mode::Person);
+        standin.play([Play::saying("I think so.", Duration::ZERO)]);
+        assert_eq!(ask(&answerer, UNSURE).await.expect("an answer"), None);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_fault_says_when_to_come_again() {
+        let standin = Standin::in_memory();
+        let answerer = answerer(&standin);
+        standin.play([Play::Error { status: 429, pause: Some(("retry-after", "90".to_owned())) }]);
+        assert!(matches!(ask(&answerer, UNSURE).await, Err(Fault::Busy(pause)) if pause > Duration::from_secs(80)));
+        let answerer = self::answerer(&standin);
+        standin.play((0..3).map(|_| Play::Error { status: 500, pause: None }));
+        assert_eq!(ask(&answerer, UNSURE).await, Err(Fault::Failed("the provider failed with code 500".to_owned())));
     }
 }

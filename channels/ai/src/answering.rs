@@ -1,15 +1,16 @@
-//! [`Answering`]: all that an AI agent can make of a question or a picture. [`Mind`] and its [`Reply`] are the released subset.
+//! [`Answering`]: all that an AI agent can make of a question or a picture.
 
 use crate::library::InternalExcerpt;
-use crate::mind::{Fault, Line, Mind, Question, Reply};
+use crate::mind::{Fault, Line, Question};
 use std::future::ready;
-use std::sync::Arc;
 use std::time::Duration;
 use tidegate_answers::dialogue::{Found, Mode};
 use tidegate_answers::internal::{Action, EntryRef, Excerpt};
 use tidegate_model::port::BoxFuture;
 use tidegate_model_client::assist::Costly;
 use tidegate_model_client::internal::PictureError;
+
+pub(crate) const TIMEOUT_WITHOUT_MODEL: Duration = Duration::from_secs(20);
 
 /// Who reads the result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -87,9 +88,19 @@ pub struct Answer {
 }
 
 /// What answers for an AI agent. The caller applies [`crate::Modes`].
-pub trait Answering: Mind {
+pub trait Answering: Send + Sync + 'static {
     /// Fails only if the language model does. Dropping the future takes the question back.
     fn answer(&self, question: Question, audience: Audience) -> BoxFuture<Result<Answer, Fault>>;
+
+    /// How long to wait for an answer.
+    fn timeout(&self) -> Duration {
+        TIMEOUT_WITHOUT_MODEL
+    }
+
+    /// Summarises a conversation. None without a language model.
+    fn summary(&self, _lines: Vec<Line>) -> BoxFuture<Option<String>> {
+        Box::pin(ready(None))
+    }
 
     /// The entry with this [`FaqAnswer::key`], unless it was removed or retitled.
     fn entry(&self, _key: &str) -> BoxFuture<Option<FaqAnswer>> {
@@ -107,9 +118,6 @@ pub trait Answering: Mind {
     }
 }
 
-/// Any [`Mind`] as [`Answering`]. Its answers are [`Finding::Written`], without citations.
-pub struct PlainMind(pub Arc<dyn Mind>);
-
 impl FaqAnswer {
     pub(crate) fn of(entry: EntryRef<'_>) -> Self {
         let (key, title) = (format!("{:016x}", entry.key()), entry.title().to_owned());
@@ -123,45 +131,12 @@ impl FaqAnswer {
 }
 
 impl Answer {
-    /// Without choices and actions.
-    pub fn into_reply(self) -> Reply {
-        let found = match self.finding {
+    /// Its text, for a caller that can offer no choices and run no actions.
+    pub fn into_found(self) -> Option<Found> {
+        match self.finding {
             Finding::Entry(entry) => Some(entry.into_found()),
             Finding::Written(found, _) | Finding::Passage(found, _) => Some(found),
             Finding::Choices(_) | Finding::HandOver | Finding::Denied | Finding::Nothing => None,
-        };
-        Reply { found, tokens: self.tokens }
-    }
-}
-
-impl Mind for PlainMind {
-    fn ask(&self, question: Question) -> BoxFuture<Result<Reply, Fault>> {
-        self.0.ask(question)
-    }
-
-    fn timeout(&self) -> Duration {
-        self.0.timeout()
-    }
-
-    fn sure(&self, text: &str) -> Option<Found> {
-        self.0.sure(text)
-    }
-
-    fn summary(&self, lines: Vec<Line>) -> BoxFuture<Option<String>> {
-        self.0.summary(lines)
-    }
-}
-
-impl Answering for PlainMind {
-    fn answer(&self, question: Question, _: Audience) -> BoxFuture<Result<Answer, Fault>> {
-        let reply = self.ask(question);
-        Box::pin(async move {
-            let Reply { found, tokens } = reply.await?;
-            Ok(Answer {
-                finding: found.map_or(Finding::Nothing, |found| Finding::Written(found, Vec::new())),
-                tokens,
-                ..Answer::default()
-            })
-        })
+        }
     }
 }

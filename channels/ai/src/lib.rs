@@ -2,8 +2,7 @@
 //!
 //! | module | for |
 //! |---|---|
-//! | [`mind`] | what answers: the embedded FAQ, or anything that keeps to the trait |
-//! | [`model`] | a language model that words what the FAQ is not sure of |
+//! | [`mind`] | questions, the FAQs that answer them offline, and who may answer what |
 //! | [`gate`] | how many questions may be asked at once, and whether any may be: limiter and breaker |
 //! | [`machine`] | the seat without I/O: notices and items in, commands and questions out; `talk` is one conversation of it |
 //! | [`explain`] | what a customer is told who asks about his own contact |
@@ -31,7 +30,6 @@ mod letter;
 mod library;
 pub mod machine;
 pub mod mind;
-pub mod model;
 pub mod overseer;
 pub mod rim;
 mod services;
@@ -39,5 +37,5 @@ mod talk;
 mod writer;
 
 pub use machine::AiAgent;
-pub use mind::{Faqs, Learnt, Mind, Modes};
+pub use mind::{Faqs, Learnt, Modes};
 pub use rim::{AiError, Ports, serve};

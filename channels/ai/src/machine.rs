@@ -5,10 +5,11 @@
 //! offer follows that input. Each conversation is a talk of its own; a hand-over is a summary for the next agent, and a transfer to the queue that has
 //! the skill, with a word to the customer. Time is an argument.
 
+use crate::answering::Answer;
 use crate::gate::{Gate, GateLimits, Shut};
 use crate::hooks::ClassRules;
 use crate::jobs::{Job, Output};
-use crate::mind::{Fault, Modes, Question, Reply};
+use crate::mind::{Fault, Modes, Question};
 use crate::services::{Note, Services};
 use crate::talk::{Deed, Route, Talk, Wants, fitting};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -401,8 +402,12 @@ impl Machine {
     }
 
     /// The mind answered, abstained or failed.
-    pub fn answered(&mut self, now: Timestamp, conversation: ConversationId, number: u32, came: Result<Reply, Fault>) {
-        let output = self.count(now, came.map(|reply| (Output::of(reply.found), reply.tokens)));
+    pub fn answered(&mut self, now: Timestamp, conversation: ConversationId, number: u32, came: Result<Answer, Fault>) {
+        let counted = came.map(|answer| {
+            let tokens = answer.tokens;
+            (Output::of(answer.into_found()), tokens)
+        });
+        let output = self.count(now, counted);
         self.finished(now, conversation, number, output);
     }
 

@@ -1,8 +1,6 @@
-//! What answers a customer's question: a small trait, and the FAQ that keeps to it without a network.
+//! A customer's [`Question`], the [`Faqs`] that answer it offline, and the [`Modes`] of answers.
 //!
-//! [`Mind::ask`] gets a question with the words before it and gives an answer with its source, or abstains. It takes the time that it takes: the
-//! seat goes on meanwhile, and a wish for a person is heard before the answer. Whether an answer may be said is not its matter: [`Modes`] says
-//! which intents the machine answers alone, which it only drafts, and which are people's.
+//! [`Modes`] says which intents an AI agent answers alone, which it only drafts, and which go to people.
 
 use crate::answering::FaqAnswer;
 use parking_lot::RwLock;
@@ -11,9 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_answers::answer::Answers;
 use tidegate_answers::dialogue::{Found, Mode};
-use tidegate_answers::faq::Entry;
 use tidegate_answers::internal::{match_entries, prepare_matching};
-use tidegate_model::port::BoxFuture;
 use tidegate_model_client::assist::SOURCES_MAX;
 
 /// Who said a line.
@@ -46,15 +42,6 @@ pub struct Question {
 /// Lines that a question brings along.
 pub const BEFORE_MAX: usize = 12;
 
-/// What came of a question.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Reply {
-    /// The answer; nothing where the mind is not sure of one.
-    pub found: Option<Found>,
-    /// What it cost, in tokens of its provider; 0 where nobody counts.
-    pub tokens: u32,
-}
-
 /// Why there is neither an answer nor an abstention.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
@@ -68,29 +55,6 @@ pub enum Fault {
     /// Anything else.
     #[error("{0}")]
     Failed(String),
-}
-
-/// What answers.
-pub trait Mind: Send + Sync + 'static {
-    /// Answers a question, or abstains. Dropping the future takes the question back.
-    fn ask(&self, question: Question) -> BoxFuture<Result<Reply, Fault>>;
-
-    /// How long an answer is waited for.
-    fn timeout(&self) -> Duration {
-        Duration::from_secs(20)
-    }
-
-    /// What it is sure of at once, without asking anybody else.
-    fn sure(&self, text: &str) -> Option<Found> {
-        let _ = text;
-        None
-    }
-
-    /// Sums up what was said, for the record of the house; nothing from a mind that has no words of its own.
-    fn summary(&self, lines: Vec<Line>) -> BoxFuture<Option<String>> {
-        let _ = lines;
-        Box::pin(std::future::ready(None))
-    }
 }
 
 /// FAQs that answer offline, one a language or as many as wanted: the surest answer counts.
@@ -110,23 +74,6 @@ impl Faqs {
     /// The surest answer of all of them.
     pub fn find(&self, text: &str) -> Option<Found> {
         match_entries(&self.0, text, None, SOURCES_MAX).sure.map(|entry| FaqAnswer::of(entry).into_found())
-    }
-
-    /// The entries that come nearest, best first, sure or not.
-    pub fn near(&self, text: &str, entries_max: usize) -> Vec<&Entry> {
-        match_entries(&self.0, text, None, entries_max).nearest.into_iter().map(|near| near.entry).collect()
-    }
-}
-
-impl Mind for Faqs {
-    /// Well under a millisecond for a FAQ of a hundred entries; there is nothing to wait for.
-    fn ask(&self, question: Question) -> BoxFuture<Result<Reply, Fault>> {
-        let found = self.find(&question.text);
-        Box::pin(std::future::ready(Ok(Reply { found, tokens: 0 })))
-    }
-
-    fn sure(&self, text: &str) -> Option<Found> {
-        self.find(text)
     }
 }
 
@@ -175,7 +122,7 @@ impl PartialEq for Learnt {
 impl Eq for Learnt {}
 
 impl Modes {
-    /// The mode of an answer: an entry's own name before its intent, that before the usual. What the mind itself gives to people stays theirs.
+    /// The mode of an answer: an entry's own name before its intent, that before the usual. An answer that is itself for people stays so.
     pub fn of(&self, found: &Found) -> Mode {
         let named = |name: &Option<String>| name.as_ref().and_then(|name| self.named.get(name)).copied();
         let allowed = named(&found.source).or_else(|| named(&found.intent)).unwrap_or(self.usual).max(found.mode);

@@ -4,11 +4,11 @@
 //! under its id until the router has taken it. When the run ends the seat's link goes down and its contacts stay: the next run reads them and goes
 //! on. Whoever starts it gives the contacts back where no next run comes ([`give_back`]).
 
-use crate::answering::{Answering, PlainMind};
+use crate::answering::Answering;
 use crate::hooks::{ClassRules, Hooks};
 use crate::jobs::{self, Output};
 use crate::machine::{Act, AiAgent, Command, Machine, PAGE, Work};
-use crate::mind::{Fault, Mind};
+use crate::mind::Fault;
 use crate::services::LogNote;
 use crate::talk::{LastProgress, Route};
 use futures_util::StreamExt;
@@ -137,15 +137,11 @@ enum Came {
     Rested(ConversationId),
 }
 
-/// Serves contacts on a seat until `until` resolves.
+/// Serves contacts on a seat until `until` resolves. The settings in `agent` may change meanwhile.
 ///
 /// # Errors
 /// [`AiError`]; a busy router is none, and neither is a mind that fails.
-pub async fn serve(ports: Ports, agent: AiAgent, mind: Arc<dyn Mind>, until: impl Future<Output = ()>) -> Result<(), AiError> {
-    run(ports, watch::channel(agent).1, Arc::new(PlainMind(mind)), None, until).await
-}
-
-pub(crate) async fn run(
+pub async fn serve(
     ports: Ports,
     mut agent: watch::Receiver<AiAgent>,
     mind: Arc<dyn Answering>,
@@ -334,7 +330,11 @@ pub async fn give_back(ports: &Ports) -> Result<(), AiError> {
     ports.act(0, SeatAct::LeaseEnd).await.map(drop).map_err(AiError::Closed)
 }
 
-pub(crate) async fn hand_over_all(ports: &Ports, people: QueueName, log: &LogNote) -> Result<(), PortError> {
+/// Moves the contacts of a seat that nobody serves any more to `people`, and signs it out. `ports.run` must be new.
+///
+/// # Errors
+/// The router took no command.
+pub async fn hand_over_all(ports: &Ports, people: QueueName, log: &LogNote) -> Result<(), PortError> {
     ports.act(0, SeatAct::LinkDown).await?;
     let claims = ports.seats.snapshot(ports.tenant, ports.seat).await?.claims;
     // A parked contact waits for its customer, and is routed anew when they write.

@@ -5,8 +5,8 @@
 
 use std::sync::Arc;
 use tidegate_ai::gate::GateLimits;
+use tidegate_ai::internal::{Answer, Finding};
 use tidegate_ai::machine::{Act, Command, Machine, PAGE};
-use tidegate_ai::mind::Reply;
 use tidegate_ai::{AiAgent, Modes};
 use tidegate_answers::dialogue::{Found, Mode, Patience};
 use tidegate_model::annotation::Annotation;
@@ -100,9 +100,9 @@ impl Thread {
     }
 }
 
-fn found(text: &str) -> Reply {
+fn found(text: &str) -> Answer {
     let found = Found { text: format!("about <{text}>"), source: None, intent: None, mode: Mode::Alone };
-    Reply { found: Some(found), tokens: 0 }
+    Answer { finding: Finding::Written(found, Vec::new()), ..Answer::default() }
 }
 
 /// Plays a talk of so many questions, the last of which may be a wish for a person. Returns how often the seat was gone.
@@ -327,7 +327,7 @@ fn until_over(has_address: bool, question: &str, is_delivered: bool) -> Thread {
                 }
                 Act::Page(_, after) => machine.page(now, TALK, Ok(&thread.items[after as usize..])),
                 Act::Ask(_, number, asked) => {
-                    machine.answered(now, TALK, number, Ok(if asked.text == "known" { found("known") } else { Reply::default() }));
+                    machine.answered(now, TALK, number, Ok(if asked.text == "known" { found("known") } else { Answer::default() }));
                 }
                 Act::Class(_) => machine.class(now, TALK, None),
                 _ => {}

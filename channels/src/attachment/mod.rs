@@ -5,11 +5,12 @@
 pub mod media;
 
 use crate::json::Object;
-use crate::problem::{Problem, clip};
+use crate::problem::clip;
 use media::MediaType;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use tidegate_http::Problem;
 use tidegate_model::file::{FILE_NAME_BYTES_MAX, FileRef, MEDIA_TYPE_BYTES_MAX, clean_name};
 use tidegate_model::limits::BODY_BYTES_MAX;
 use tidegate_model::port::{BlobError, Blobs, BoxFuture, FileFacts, FileHash, FileOwner, PortError};

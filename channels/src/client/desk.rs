@@ -385,13 +385,13 @@ impl DeskClient {
         self.send_raw(&json!({"type": "watch_lists"})).await
     }
 
-    /// A page of the list `mine` or `unassigned`, as the JSON text that the API gives. `after` is the previous page's `next`.
+    /// A page of the list `mine` or `unassigned`, as the JSON text that the API gives. `cursor` is the previous page's `next_cursor`.
     ///
     /// # Errors
     /// As [`Self::ready`].
-    pub async fn list(&self, list: &str, after: Option<&str>) -> Result<String, ClientError> {
-        let after = after.map(|after| format!("&cursor={after}")).unwrap_or_default();
-        self.read(&format!("conversations?list={list}{after}")).await.map(|page| page.to_string())
+    pub async fn list(&self, list: &str, cursor: Option<&str>) -> Result<String, ClientError> {
+        let cursor = cursor.map(|cursor| format!("&cursor={cursor}")).unwrap_or_default();
+        self.read(&format!("conversations?list={list}{cursor}")).await.map(|page| page.to_string())
     }
 
     /// Up to 100 items after a number, of a conversation whose assignee the agent is.
@@ -399,7 +399,7 @@ impl DeskClient {
     /// # Errors
     /// As [`Self::ready`].
     pub async fn transcript(&self, conversation: &str, after: u32) -> Result<Vec<ItemSeen>, ClientError> {
-        let page = self.read(&format!("history?conversation={conversation}&of={conversation}&cursor={after}")).await?;
+        let page = self.read(&format!("history?conversation={conversation}&of={conversation}&after={after}")).await?;
         Ok(page["items"].as_array().into_iter().flatten().map(ItemSeen::from).collect())
     }
 

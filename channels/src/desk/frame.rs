@@ -6,10 +6,10 @@
 use crate::connection::acknowledged;
 use crate::item::{conversation_text, to_json};
 use crate::names::NameTable;
-use crate::problem::Problem;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use tidegate_http::Problem;
 use tidegate_model::output::{Outcome, Parked, Presence, Rescind, Role, SeatNotice};
 use tidegate_model::policy::Code;
 use tidegate_model::port::{Catalogue, CatalogueQueue, OfferContext, Replies, SeatSnapshot};

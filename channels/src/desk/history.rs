@@ -7,7 +7,7 @@
 
 use super::service::DeskService;
 use crate::item::{self, conversation_text};
-use crate::problem::Problem;
+use crate::problem;
 use crate::request::{Reply, json, parameters};
 use crate::shared::agent;
 use axum::extract::{RawQuery, State};
@@ -15,6 +15,7 @@ use axum::http::{HeaderMap, StatusCode};
 use serde::Serialize;
 use serde_json::value::RawValue;
 use std::sync::Arc;
+use tidegate_http::Problem;
 use tidegate_model::ConversationId;
 use tidegate_model::port::{AgentGrant, HistoryPage, PortError};
 
@@ -54,7 +55,7 @@ pub(crate) async fn history(State(desk): State<Arc<DeskService>>, RawQuery(raw):
     let Asked { conversation, of, after } = asked(raw.as_deref())?;
     let foreign = |error| match error {
         PortError::Unknown => Problem::of("foreign-conversation", "an agent can read history only for customers they are serving"),
-        error => Problem::port(&error),
+        error => problem::of_port(&error),
     };
     let Some(of) = of else {
         let mut others = Vec::new();
@@ -107,7 +108,7 @@ fn asked(raw: Option<&str>) -> Result<Asked, Problem> {
                 Ok(n) if !value.starts_with('+') => after = n,
                 _ => return Err(Problem::parameter("after", "after must be a whole number")),
             },
-            other => return Err(Problem::unknown_parameter(other, "conversation, of, after")),
+            other => return Err(problem::unknown_parameter(other, "conversation, of, after")),
         }
     }
     let missing = || {

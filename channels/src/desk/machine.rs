@@ -13,9 +13,10 @@ use crate::desk::frame::{Cards, Command, DeskAct, DeskFrame, OfferCard, ServerFr
 use crate::desk::hints::{Hint, Hints, Judged, Said};
 use crate::item;
 use crate::names::NameTable;
-use crate::problem::Problem;
+use crate::problem;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
+use tidegate_http::Problem;
 use tidegate_model::internal::unavailable::placeholder;
 use tidegate_model::output::{Outcome, SeatNotice};
 use tidegate_model::port::{AgentGrant, PortError, Replies, SeatSnapshot, TranscriptItem};
@@ -254,15 +255,15 @@ impl Machine {
                 self.out.push_back(Act::Bind { token, resume });
                 true
             }
-            (DeskFrame::SignIn { .. }, _) => self.refuse(None, &Problem::order("already signed in")),
+            (DeskFrame::SignIn { .. }, _) => self.refuse(None, &problem::out_of_order("already signed in")),
             (_, Phase::SignIn) => {
-                self.refuse(None, &Problem::order("sign in first"));
+                self.refuse(None, &problem::out_of_order("sign in first"));
                 self.close(close::POLICY, "sign_in expected");
                 false
             }
             (DeskFrame::Command(command), Phase::Open { .. }) => self.enqueue(command),
             (DeskFrame::Command(command), _) => {
-                self.refuse(Some(&command.command_id), &Problem::order("wait for the welcome frame"))
+                self.refuse(Some(&command.command_id), &problem::out_of_order("wait for the welcome frame"))
             }
             (DeskFrame::Follow { conversation, after }, _) => match self.cursors.get_mut(&conversation) {
                 Some(cursor) if !cursor.leaving && after <= cursor.sent => {
@@ -443,7 +444,7 @@ impl Machine {
         let seat = match result {
             Ok(seat) => seat,
             Err(error) => {
-                self.refuse(None, &Problem::port(&error));
+                self.refuse(None, &problem::of_port(&error));
                 return self.close(close::TRY_LATER, "agent state unavailable");
             }
         };
@@ -553,7 +554,7 @@ impl Machine {
     /// The agent's token has ended, or could not be checked.
     pub(crate) fn on_denied(&mut self, problem: &Problem) {
         self.refuse(None, problem);
-        self.close(if [401, 410].contains(&problem.status) { close::POLICY } else { close::TRY_LATER }, "not signed in");
+        self.close(if [401, 410].contains(&problem.status.as_u16()) { close::POLICY } else { close::TRY_LATER }, "not signed in");
     }
 
     /// The router answered the command in flight.
@@ -610,7 +611,7 @@ impl Machine {
             }
             Err(PortError::LogFailed) => cursor.singly_until = cursor.sent.saturating_add(self.limits.page as u32),
             Err(error) => {
-                self.refuse(None, &Problem::port(&error));
+                self.refuse(None, &problem::of_port(&error));
                 self.close(close::TRY_LATER, "transcript unavailable");
             }
         }

@@ -11,7 +11,7 @@ use crate::desk::service::{self, DeskService};
 use crate::desk::sink::Sink;
 use crate::gauges::{Part, Slot, bump};
 use crate::ids;
-use crate::problem::Problem;
+use crate::problem;
 use crate::recheck::Recheck;
 use crate::request::Reply;
 use crate::shared::Shared;
@@ -25,6 +25,7 @@ use std::future::ready;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_http::Problem;
 use tidegate_model::input::{SeatAct, SeatInput};
 use tidegate_model::output::{Outcome, Refusal, SeatNotice};
 use tidegate_model::port::{AgentGrant, BoxFuture, Catalogue, PortError, SeatSink, Watch};
@@ -379,7 +380,7 @@ async fn bind(desk: Arc<DeskService>, token: String, resume: Option<String>, sin
     let (grant, generation) = desk.shared.admit_agent(&token).await?;
     let AgentGrant { tenant, seat } = grant;
     let lock = timeout(BIND_WAIT, seat_lock(&desk, tenant, seat)).await;
-    let full = || Problem::busy(Millis(5_000));
+    let full = || problem::busy(Millis(5_000));
     let mut link = lock.map_err(|_| full())?.ok_or_else(full)?;
     let resumed = resume.as_deref().is_some_and(|token| link.resumes(token));
     let mut id = [0_u8; 16];
@@ -400,9 +401,9 @@ async fn bind(desk: Arc<DeskService>, token: String, resume: Option<String>, sin
     };
     let problem = match outcome {
         Ok(Outcome::Done { .. } | Outcome::Duplicate { .. }) => None,
-        Ok(Outcome::Refused(refusal)) => Some(Problem::refused(refusal, None)),
-        Ok(_) => Some(Problem::conflict("command_id")),
-        Err(error) => Some(Problem::port(&error)),
+        Ok(Outcome::Refused(refusal)) => Some(problem::refused(refusal, None)),
+        Ok(_) => Some(problem::conflict("command_id")),
+        Err(error) => Some(problem::of_port(&error)),
     };
     if let Some(problem) = problem {
         // Whoever held the seat before still does.

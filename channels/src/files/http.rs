@@ -9,7 +9,7 @@ use super::transfer::{Incoming, give, take};
 use crate::attachment::media::MediaType;
 use crate::attachment::{FileFrame, conversation_of};
 use crate::gauges::{Slot, bump};
-use crate::problem::{Problem, clip, of_blob, too_big, unknown_file};
+use crate::problem::{self, clip, of_blob, too_big, unknown_file};
 use crate::request::{Reply, json, parameters};
 use crate::shared::{Admission, Shared, admit, agent};
 use axum::body::Body;
@@ -18,6 +18,7 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use std::sync::Arc;
+use tidegate_http::Problem;
 use tidegate_model::file::{FILE_NAME_BYTES_MAX, clean_name};
 use tidegate_model::internal::since;
 use tidegate_model::port::{AgentGrant, Blobs, FileFacts, FileHash, FileOwner, PortError, Uploader};
@@ -80,8 +81,8 @@ pub(crate) async fn desk_upload(State(files): State<Arc<FileService>>, RawQuery(
         let AgentGrant { tenant, seat } = agent(shared, request.headers()).await?;
         let held = files.place(&files.uploads)?;
         let query = query(raw.as_deref(), true)?;
-        let seen = shared.desk_port.snapshot(tenant, seat).await.map_err(|error| Problem::port(&error))?;
-        let gone = || Problem::refused(tidegate_model::output::Refusal::ClaimGone, None).at("claim");
+        let seen = shared.desk_port.snapshot(tenant, seat).await.map_err(|error| problem::of_port(&error))?;
+        let gone = || problem::refused(tidegate_model::output::Refusal::ClaimGone, None).at("claim");
         let claim = query.claim.ok_or_else(|| Problem::parameter("claim", "claim is missing: 1 to 16 hexadecimal digits"))?;
         let conversation = conversation_of(&seen, claim).ok_or_else(gone)?;
         let owner = FileOwner { tenant, conversation, by: Uploader::Seat(seat) };
@@ -106,12 +107,12 @@ pub(crate) async fn desk_download(
         let seen = match shared.desk_port.snapshot(tenant, seat).await {
             Ok(seen) => seen,
             Err(PortError::Unknown) => return Err(unknown_file()),
-            Err(error) => return Err(Problem::port(&error)),
+            Err(error) => return Err(problem::of_port(&error)),
         };
         let mut served: Vec<ConversationId> = seen.claims.iter().map(|open| open.conversation).collect();
         // An agent may keep thousands of conversations without a claim, so the request names the one to look in.
         if let Some(kept) = named_conversation(raw.as_deref())?
-            && (shared.desk_port.is_assignee(tenant, seat, kept).await.map_err(|error| Problem::port(&error))?
+            && (shared.desk_port.is_assignee(tenant, seat, kept).await.map_err(|error| problem::of_port(&error))?
                 || may_look_up(shared, tenant, seat, kept).await?)
         {
             served.push(kept);
@@ -122,7 +123,7 @@ pub(crate) async fn desk_download(
             match shared.desk_port.history(tenant, seat, conversation).await {
                 Ok(others) => served.extend(others.iter().map(|other| other.conversation)),
                 Err(PortError::Unknown) => {}
-                Err(error) => unread = Some(Problem::port(&error)),
+                Err(error) => unread = Some(problem::of_port(&error)),
             }
         }
         let found = download(&files, tenant, &served, &file, &headers, held).await;
@@ -134,7 +135,7 @@ pub(crate) async fn desk_download(
 /// Whether the agent may read a conversation that they do not keep. Nodes before this version cannot be asked.
 async fn may_look_up(shared: &Shared, tenant: TenantId, seat: SeatId, conversation: ConversationId) -> Result<bool, Problem> {
     let is_known = shared.ingress.logic_version(tenant).await.is_ok_and(|version| version >= since::OWED_WORK);
-    let problem = |error: PortError| Problem::port(&error);
+    let problem = |error: PortError| problem::of_port(&error);
     Ok(is_known
         && (shared.desk_port.has_team_access(tenant, seat, conversation).await.map_err(problem)?
             || shared.desk_port.may_read_past(tenant, seat, conversation, None).await.map_err(problem)?))
@@ -177,7 +178,7 @@ fn query(raw: Option<&str>, of_desk: bool) -> Result<Query, Problem> {
                 _ => return Err(Problem::parameter("claim", "claim must be 1 to 16 hexadecimal digits, not 0")),
             },
             other => {
-                return Err(Problem::unknown_parameter(
+                return Err(problem::unknown_parameter(
                     other,
                     if of_desk { "claim, name, media_type" } else { "name, media_type" },
                 ));

@@ -4,11 +4,12 @@ use super::http;
 use crate::channel::Running;
 use crate::drain::{Drain, RETRY_AFTER};
 use crate::gauges::{Gauge, Level, Slot};
-use crate::problem::Problem;
+use crate::problem;
 use crate::shared::Shared;
 use crate::web::sign_in::SignIns;
 use axum::routing::{get, post};
 use std::sync::Arc;
+use tidegate_http::Problem;
 use tidegate_model::Millis;
 use tidegate_model::port::{BoxFuture, PortError};
 
@@ -31,7 +32,7 @@ impl FileService {
     /// A place among the uploads or the downloads.
     pub(super) fn place(&self, level: &Arc<Level>) -> Result<Slot, Problem> {
         if self.drain.retry_after().is_some() {
-            return Err(Problem::port(&PortError::Closed));
+            return Err(problem::of_port(&PortError::Closed));
         }
         self.shared.place(level, Millis(1_000))
     }

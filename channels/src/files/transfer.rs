@@ -8,7 +8,7 @@ use super::service::FileService;
 use crate::attachment::media::{HEAD_BYTES, MediaType, Proof};
 use crate::attachment::{Inspection, Unfit};
 use crate::gauges::{Slot, bump};
-use crate::problem::{Problem, of_blob};
+use crate::problem::{self, of_blob};
 use crate::shared::Shared;
 use axum::body::{Body, Bytes};
 use futures_util::stream;
@@ -16,6 +16,7 @@ use http_body_util::BodyExt;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_http::Problem;
 use tidegate_model::port::{BlobReader, BlobWriter, Blobs, FileFacts, FileOwner};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout, timeout_at};
@@ -42,7 +43,7 @@ fn other_kind(kind: MediaType) -> Problem {
 fn unfit(unfit: Unfit) -> Problem {
     match unfit {
         Unfit::Found(what) => Problem::of("refused-file", what),
-        Unfit::Unable => Problem::busy(tidegate_model::Millis(5_000)),
+        Unfit::Unable => problem::busy(tidegate_model::Millis(5_000)),
     }
 }
 

@@ -4,11 +4,12 @@ use super::rules::{Action, Entry, Situation};
 use crate::config::SHORT_BYTES_MAX;
 use crate::ids;
 use crate::json::Object;
-use crate::problem::Problem;
+use crate::problem;
 use crate::request::{Reply, json};
 use crate::shared::Shared;
 use crate::video_session::{Cause, Event, Session};
 use axum::http::StatusCode;
+use tidegate_http::Problem;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::call::CallView;
 use tidegate_model::input::{Inbound, InboundAct};
@@ -32,7 +33,7 @@ impl Caller {
     pub(crate) async fn answer(&self, shared: &Shared, mut body: Object<'_>) -> Reply {
         let (client, action) = (body.text("client", SHORT_BYTES_MAX)?, read_action(&mut body)?);
         body.finish()?;
-        let find = || async { self.situation(shared, &client).await.map_err(|error| Problem::port(&error)) };
+        let find = || async { self.situation(shared, &client).await.map_err(|error| problem::of_port(&error)) };
         let mut situation = find().await?;
         for _ in 0..ATTEMPTS {
             situation.check_access()?;
@@ -96,9 +97,9 @@ impl Caller {
             let logged = shared
                 .ingress
                 .accept(tenant, Inbound { account, conversation, event, customer: CustomerId::NONE, known_n: 0, act });
-            match logged.await.map_err(|error| Problem::port(&error))? {
+            match logged.await.map_err(|error| problem::of_port(&error))? {
                 Outcome::Conflict => return Ok(false),
-                Outcome::Refused(refusal) => return Err(Problem::refused(refusal, None)),
+                Outcome::Refused(refusal) => return Err(problem::refused(refusal, None)),
                 _ => {}
             }
         }

@@ -1,9 +1,9 @@
 //! Who may do what in a video session. A [`Situation`] turns an [`Action`] into annotations, and says what its caller may see.
 
 use crate::ice::{Ice, IceConfig};
-use crate::problem::Problem;
 use crate::video_session::{Cause, Event, Session, Side, Stage};
 use serde::Serialize;
+use tidegate_http::Problem;
 use tidegate_model::SeatId;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::call::{CallAgent, CallView};

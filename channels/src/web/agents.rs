@@ -3,7 +3,7 @@
 use super::rim::resume_page;
 use super::service::WebService;
 use super::updates::seat_of;
-use crate::problem::Problem;
+use crate::problem;
 use crate::request::{Reply, json};
 use crate::shared::{Shared, admit};
 use axum::extract::{RawQuery, State};
@@ -11,6 +11,7 @@ use axum::http::{HeaderMap, StatusCode};
 use serde::Serialize;
 use std::num::NonZeroU32;
 use std::sync::Arc;
+use tidegate_http::Problem;
 use tidegate_model::SeatId;
 use tidegate_model::port::CustomerGrant;
 
@@ -52,7 +53,7 @@ pub(crate) async fn agent(State(web): State<Arc<WebService>>, headers: HeaderMap
     web.sign_ins.check(shared, &grant).await?;
     let mut name = None;
     if !shared.inbox_of(&grant)?.brand.hides_agents {
-        let page = resume_page(shared, &grant, n - 1, 1).await.map_err(|error| Problem::port(&error))?;
+        let page = resume_page(shared, &grant, n - 1, 1).await.map_err(|error| problem::of_port(&error))?;
         if let Some(seat) = page.first().and_then(|item| seat_of(item.item)) {
             name = name_of(shared, &grant, seat).await;
         }

@@ -13,12 +13,13 @@ use crate::config::SHORT_BYTES_MAX;
 use crate::gauges::{Slot, bump};
 use crate::item::to_json;
 use crate::json::Object;
-use crate::problem::Problem;
+use crate::problem;
 use crate::recheck::Recheck;
 use crate::socket::{Cut, Ending, Heard, Out, Pipe, Ws, close_code};
 use serde::Serialize;
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_http::Problem;
 use tidegate_model::QueueName;
 use tokio::time::timeout;
 use tokio_tungstenite::tungstenite::Utf8Bytes;
@@ -70,7 +71,7 @@ pub(super) async fn serve(web: Arc<WebService>, mut ws: Ws, inbox: String, origi
     let ending = match failure {
         Failure::Ended(ending) => ending,
         Failure::Refused(problem) => {
-            let is_temporary = problem.retry_after.is_some() || problem.status >= 500;
+            let is_temporary = problem.retry_after.is_some() || problem.status.is_server_error();
             let frame = ServerFrame::Error { client_msg_id: None, problem: &problem }.text();
             let sent = ws.feed(Out::Text(frame), shared.config.web.stall).await;
             sent.map(|()| if is_temporary { (close::TRY_LATER, "try again later") } else { (close::POLICY, "session rejected") })
@@ -118,7 +119,7 @@ async fn first_text(ws: &mut Ws) -> Result<Utf8Bytes, Ending> {
 async fn accept(web: &WebService, inbox: &str, origin: Option<&str>, bytes: &[u8]) -> Result<Hello, Problem> {
     let (shared, mut object) = (&*web.shared, Object::parse(bytes)?);
     if object.text("type", SHORT_BYTES_MAX)? != "hello" {
-        return Err(Problem::order("send hello first"));
+        return Err(problem::out_of_order("send hello first"));
     }
     let (token, session) = (object.opt_text("token", TOKEN_BYTES_MAX)?, object.object("session")?);
     let after = object.opt_number("after", u32::MAX.into())?.unwrap_or(0) as u32;

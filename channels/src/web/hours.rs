@@ -2,13 +2,14 @@
 
 use super::http::unescape;
 use super::service::WebService;
-use crate::problem::Problem;
+use crate::problem;
 use crate::request::{Reply, json};
 use crate::shared::{Shared, admit};
 use axum::extract::{RawQuery, State};
 use axum::http::{HeaderMap, StatusCode};
 use serde::Serialize;
 use std::sync::Arc;
+use tidegate_http::Problem;
 use tidegate_model::QueueName;
 use tidegate_model::port::CustomerGrant;
 
@@ -53,7 +54,7 @@ pub(crate) async fn availability(State(web): State<Arc<WebService>>, headers: He
 pub(crate) async fn hours(State(web): State<Arc<WebService>>, headers: HeaderMap, RawQuery(query): RawQuery) -> Reply {
     let shared = &*web.shared;
     let (grant, queue) = read(shared, &headers, query)?;
-    let closure = shared.ingress.closure(grant.tenant, grant.account, queue).await.map_err(|error| Problem::port(&error))?;
+    let closure = shared.ingress.closure(grant.tenant, grant.account, queue).await.map_err(|error| problem::of_port(&error))?;
     let closed = closure.map(|closure| Closed {
         at: closure.at.0,
         opens_at: closure.opens_at.map(|at| at.0),

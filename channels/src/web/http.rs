@@ -8,7 +8,7 @@ use crate::config::{Face, SHORT_BYTES_MAX, WebLimits};
 use crate::gauges::bump;
 use crate::item::{self, to_json};
 use crate::json::Object;
-use crate::problem::{Problem, clip};
+use crate::problem::{self, clip};
 use crate::recheck::Recheck;
 use crate::request::{Reply, bearer, body, json, parameters};
 use crate::shared::inboxes::LiveInbox;
@@ -33,6 +33,7 @@ use serde::Serialize;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_http::Problem;
 use tidegate_model::port::{CustomerGrant, Egress, PortError, Standing, TranscriptItem};
 use tidegate_model::{Millis, QueueName};
 use tokio::time::{sleep_until, timeout_at};
@@ -55,7 +56,7 @@ pub(crate) async fn conversations(State(web): State<Arc<WebService>>, headers: H
     let Admission { grant, .. } = admit(shared, &headers, None)?;
     let _slot = web.place()?;
     shared.rates.take(&grant, shared.now())?;
-    let others = web.sign_ins.others(shared, &grant, None).await.map_err(|error| Problem::port(&error))?;
+    let others = web.sign_ins.others(shared, &grant, None).await.map_err(|error| problem::of_port(&error))?;
     Ok(json(StatusCode::OK, &serde_json::json!({ "others": others })))
 }
 
@@ -93,7 +94,7 @@ async fn decide(shared: &Shared, grant: &CustomerGrant, submission: Submission) 
         if matches!(error, PortError::Busy { .. }) {
             bump(&shared.counters.ports_busy);
         }
-        Problem::port(&error)
+        problem::of_port(&error)
     })?;
     let frame = answer(&id, outcome, shared.config.names.rule_of(outcome).as_deref())?;
     Ok(json(StatusCode::OK, &frame))
@@ -193,7 +194,7 @@ pub(crate) async fn logo(State(web): State<Arc<WebService>>, headers: HeaderMap,
         match key {
             "inbox" => name = unescape(value),
             "v" => version = value,
-            other => return Err(Problem::unknown_parameter(other, "inbox, v")),
+            other => return Err(problem::unknown_parameter(other, "inbox, v")),
         }
     }
     let name = name.ok_or_else(|| Problem::parameter("inbox", "inbox is missing: add ?inbox=NAME"))?;
@@ -231,7 +232,7 @@ fn query(raw: Option<&str>, limits: &WebLimits, with_token: bool) -> Result<Quer
             "wait_s" if !with_token => query.wait = Millis(number(limits.poll.0.div_ceil(1_000))? * 1_000),
             // A token has no characters that a query escapes.
             "token" if with_token => query.token = Some(value.to_owned()),
-            other => return Err(Problem::unknown_parameter(other, if with_token { "after, token" } else { "after, wait_s" })),
+            other => return Err(problem::unknown_parameter(other, if with_token { "after, token" } else { "after, wait_s" })),
         }
     }
     Ok(query)
@@ -250,7 +251,7 @@ pub(crate) async fn transcript(State(web): State<Arc<WebService>>, headers: Head
     let until = shared.instant(shared.now() + query.wait);
     let mut items = page(shared, &grant, query.after, shared.config.web.page).await?;
     let last_seen = || rim::resume_page(shared, &grant, query.after - 1, 1);
-    if items.is_empty() && query.after > 0 && last_seen().await.map_err(|error| Problem::port(&error))?.is_empty() {
+    if items.is_empty() && query.after > 0 && last_seen().await.map_err(|error| problem::of_port(&error))?.is_empty() {
         let detail = format!("item {} is not in this conversation: retry with after=0", query.after);
         return Err(Problem::of("resume-ahead", detail).at("after"));
     }
@@ -306,7 +307,7 @@ async fn page(shared: &Shared, grant: &CustomerGrant, after: u32, max: usize) ->
     match shared.ingress.transcript(grant.tenant, grant.conversation, after, max).await {
         Ok(items) => Ok(items),
         Err(PortError::Unknown) => Ok(Vec::new()),
-        Err(error) => Err(Problem::port(&error)),
+        Err(error) => Err(problem::of_port(&error)),
     }
 }
 

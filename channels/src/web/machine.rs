@@ -15,11 +15,12 @@ use crate::config::WebLimits;
 use crate::connection::connection_methods;
 use crate::item;
 use crate::names::NameTable;
-use crate::problem::Problem;
+use crate::problem;
 use crate::web::frame::{BadFrame, ClientFrame, ServerFrame, StandingFrame, Submission, answer, decode};
 use crate::web::updates::{AVAILABILITY_EVERY, Found, Lookup, Updates};
 use std::collections::VecDeque;
 use std::sync::Arc;
+use tidegate_http::Problem;
 use tidegate_model::output::{Item, Outcome};
 use tidegate_model::port::{CustomerGrant, PortError, Standing, TranscriptItem};
 use tidegate_model::{Millis, QueueName, SeatId, Timestamp};
@@ -253,9 +254,9 @@ impl Machine {
                 self.out.push_back(Act::Check { token });
                 true
             }
-            (ClientFrame::Hello { .. }, _) => self.refuse(None, &Problem::order("hello was already sent")),
+            (ClientFrame::Hello { .. }, _) => self.refuse(None, &problem::out_of_order("hello was already sent")),
             (_, Phase::Hello) => {
-                self.refuse(None, &Problem::order("send hello first"));
+                self.refuse(None, &problem::out_of_order("send hello first"));
                 self.close(close::POLICY, "hello expected");
                 false
             }
@@ -267,7 +268,7 @@ impl Machine {
                 self.enqueue(submission)
             }
             (ClientFrame::Submit(submission), _) => {
-                self.refuse(Some(&submission.client_msg_id), &Problem::order("wait for the welcome frame"))
+                self.refuse(Some(&submission.client_msg_id), &problem::out_of_order("wait for the welcome frame"))
             }
             (ClientFrame::Ack { n }, _) => {
                 if n > self.sent_n {
@@ -401,7 +402,7 @@ impl Machine {
                 return;
             }
             Err(error) => {
-                self.refuse(None, &Problem::port(&error));
+                self.refuse(None, &problem::of_port(&error));
                 self.close(close::TRY_LATER, "transcript unavailable");
                 return;
             }

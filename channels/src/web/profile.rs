@@ -7,12 +7,13 @@ use crate::chat_mail::ChatNote;
 use crate::config::SHORT_BYTES_MAX;
 use crate::ids;
 use crate::json::Object;
-use crate::problem::Problem;
+use crate::problem;
 use crate::request::{Reply, body, json};
 use crate::shared::admit;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode};
 use std::sync::Arc;
+use tidegate_http::Problem;
 use tidegate_model::annotation::{ANNOTATIONS_SINCE, Annotation, Profile};
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::port::CustomerGrant;
@@ -33,18 +34,18 @@ pub(crate) async fn profile(State(web): State<Arc<WebService>>, headers: HeaderM
     }
     web.sign_ins.check(shared, &grant).await?;
     let CustomerGrant { tenant, account, conversation, customer } = grant;
-    if shared.ingress.logic_version(tenant).await.map_err(|error| Problem::port(&error))? < ANNOTATIONS_SINCE {
+    if shared.ingress.logic_version(tenant).await.map_err(|error| problem::of_port(&error))? < ANNOTATIONS_SINCE {
         return Err(Problem::of("contradictory", "profiles need every node of the cluster to be upgraded"));
     }
     if !profile.email.is_empty() && web.mails_replies(tenant, account) {
         let note = ChatNote::Reachable { account: account.0, customer: customer.0, language };
-        note.log(&*shared.ingress, &grant, id.as_bytes()).await.map_err(|error| Problem::port(&error))?;
+        note.log(&*shared.ingress, &grant, id.as_bytes()).await.map_err(|error| problem::of_port(&error))?;
     }
     let text = profile.text();
     let (event, act) =
         (ids::event(account, conversation, &id), InboundAct::Annotate { kind: Annotation::Profile, body: text.as_bytes() });
     let outcome = shared.ingress.accept(tenant, Inbound { account, conversation, event, customer, known_n: 0, act });
-    let outcome = outcome.await.map_err(|error| Problem::port(&error))?;
+    let outcome = outcome.await.map_err(|error| problem::of_port(&error))?;
     if !profile.name.is_empty() {
         shared.ingress.introduce(tenant, conversation, &profile.name);
     }

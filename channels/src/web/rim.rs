@@ -5,6 +5,7 @@
 //! to the router is decided there, and the client repeats what was not acknowledged.
 
 use crate::gauges::{Part, Slot, bump};
+use crate::problem;
 use crate::recheck::Recheck;
 use crate::shared::Shared;
 use crate::socket::{Cut, Ending, Heard, Out, Pipe, ROUNDS_MAX, close_code, maybe};
@@ -269,7 +270,7 @@ async fn run<P: Pipe>(
             found = maybe(&mut lookup) => machine.on_found(shared.now(), found),
             n = bell.rung() => {
                 if let Some(Err(error)) = watched_tenant.map(|tenant| shared.ingress.check_active(tenant)) {
-                    machine.on_denied(&crate::problem::Problem::port(&error));
+                    machine.on_denied(&problem::of_port(&error));
                     continue;
                 }
                 machine.on_wake(n);

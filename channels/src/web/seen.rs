@@ -4,7 +4,7 @@ use super::rim::resume_page;
 use super::service::WebService;
 use crate::chat_mail::ChatNote;
 use crate::json::Object;
-use crate::problem::Problem;
+use crate::problem;
 use crate::request::{Reply, body};
 use crate::shared::admit;
 use axum::extract::{Request, State};
@@ -14,7 +14,7 @@ use std::sync::Arc;
 use tidegate_model::output::Item;
 
 pub(crate) async fn seen(State(web): State<Arc<WebService>>, headers: HeaderMap, request: Request) -> Reply {
-    let (shared, port) = (&*web.shared, |error| Problem::port(&error));
+    let (shared, port) = (&*web.shared, |error| problem::of_port(&error));
     let grant = admit(shared, &headers, None)?.grant;
     let _slot = web.place()?;
     shared.rates.take(&grant, shared.now())?;

@@ -11,7 +11,7 @@ use crate::channel::{CallOffers, Running};
 use crate::chat_mail::ChatNote;
 use crate::drain::{Drain, RETRY_AFTER};
 use crate::gauges::{Gauge, Level, Slot};
-use crate::problem::Problem;
+use crate::problem;
 use crate::shared::Shared;
 use axum::routing::{get, post};
 use parking_lot::Mutex;
@@ -19,6 +19,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
+use tidegate_http::Problem;
 use tidegate_model::hours::Closure;
 use tidegate_model::input::InboundAct;
 use tidegate_model::internal::since;
@@ -205,7 +206,7 @@ impl WebService {
     pub(super) fn refuse_session(&self, wait: Millis) -> Problem {
         // Spreads the retries over two seconds.
         let refused = self.sessions_limited.fetch_add(1, Ordering::Relaxed);
-        Problem::rate(Millis(wait.0 + refused.wrapping_mul(1_237) % 2_000))
+        problem::rate_limited(Millis(wait.0 + refused.wrapping_mul(1_237) % 2_000))
     }
 }
 

@@ -6,13 +6,14 @@ use crate::auth::check_identity;
 use crate::config::{SHORT_BYTES_MAX, VISITOR_BYTES_MIN};
 use crate::gauges::bump;
 use crate::json::Object;
-use crate::problem::Problem;
+use crate::problem;
 use crate::shared::Shared;
 use crate::shared::inboxes::LiveInbox;
 use crate::{ids, item};
 use serde::Serialize;
 use std::borrow::Cow;
 use std::sync::Arc;
+use tidegate_http::Problem;
 use tidegate_model::identity::{Evidence, Witness};
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::port::{CustomerGrant, PortError};
@@ -66,7 +67,7 @@ pub(super) async fn open(
         return Err(Problem::field("name", "name must have no control characters"));
     }
     if let Some(placement) = shared.placement.get().filter(|_| shared.inboxes.account(&name).is_none()) {
-        placement.wait_for_inbox(&name).await.map_err(Problem::from_details)?;
+        placement.wait_for_inbox(&name).await?;
     }
     let live = find_inbox(shared, &name, origin)?;
     let inbox = &live.inbox;
@@ -93,7 +94,7 @@ pub(super) async fn open(
         }
         None => (anonymous(visitor.as_deref())?, CustomerId::NONE, false),
     };
-    let (usual, port) = (ids::conversation(inbox.account, &visitor, verified), |error: PortError| Problem::port(&error));
+    let (usual, port) = (ids::conversation(inbox.account, &visitor, verified), |error: PortError| problem::of_port(&error));
     shared.ingress.check_active(inbox.tenant).map_err(port)?;
     let choice = if verified {
         web.sign_ins.choose(shared, inbox, &visitor, from_visitor.as_deref(), wanted).await.map_err(port)?
@@ -106,7 +107,7 @@ pub(super) async fn open(
     {
         return Err(web.refuse_session(wait));
     }
-    shared.ingress.admit(inbox.tenant, inbox.account, conversation).map_err(Problem::busy)?;
+    shared.ingress.admit(inbox.tenant, inbox.account, conversation).map_err(problem::busy)?;
     let mut grant = CustomerGrant { tenant: inbox.tenant, account: inbox.account, conversation, customer };
     if matches!(choice, Choice::Anonymous(_)) && !web.sign_ins.claim(shared, inbox, &visitor, &grant).await.map_err(port)? {
         grant.conversation = usual;
@@ -120,7 +121,7 @@ pub(super) async fn open(
     let conversation = grant.conversation;
     shared.admitted.note(&grant, shared.now());
     let life = shared.config.web.token.as_secs();
-    let token = shared.config.authority.mint_customer(&grant, life).map_err(Problem::auth)?;
+    let token = shared.config.authority.mint_customer(&grant, life).map_err(problem::of_auth)?;
     bump(&shared.counters.sessions_opened);
     if verified {
         let ((), logged) =
@@ -174,7 +175,7 @@ async fn prove(shared: &Shared, grant: &CustomerGrant, subject: &str) {
 fn anonymous(visitor: Option<&str>) -> Result<String, Problem> {
     let Some(visitor) = visitor else {
         let mut bits = [0_u8; 16];
-        getrandom::fill(&mut bits).map_err(|_| Problem::busy(Millis(1_000)))?;
+        getrandom::fill(&mut bits).map_err(|_| problem::busy(Millis(1_000)))?;
         return Ok(format!("{:032x}", u128::from_be_bytes(bits)));
     };
     let plain = visitor.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_');

@@ -7,13 +7,14 @@
 use crate::config::Inbox;
 use crate::ids;
 use crate::item::conversation_text;
-use crate::problem::Problem;
+use crate::problem;
 use crate::shared::Shared;
 use crate::verified::{VerifiedCustomer, verified_customer};
 use parking_lot::Mutex;
 use serde::Serialize;
 use std::collections::HashMap;
 use std::sync::Arc;
+use tidegate_http::Problem;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::internal::unavailable::{TRY_LATER, is_placeholder};
@@ -144,7 +145,7 @@ impl SignIns {
 
     /// Refuses such a grant. Call it before a write, and after a read, so that it has seen all that was read.
     pub(crate) async fn check(&self, shared: &Shared, grant: &CustomerGrant) -> Result<(), Problem> {
-        if self.is_superseded(shared, grant).await.map_err(|error| Problem::port(&error))? { Err(superseded()) } else { Ok(()) }
+        if self.is_superseded(shared, grant).await.map_err(|error| problem::of_port(&error))? { Err(superseded()) } else { Ok(()) }
     }
 
     /// The conversations that a customer signed in to on this inbox, and whether some of theirs could not be read.
@@ -299,7 +300,11 @@ pub(crate) async fn check_once(ingress: &dyn Ingress, grant: &CustomerGrant) -> 
         return Ok(());
     }
     let summary = SignIns::default().summary(ingress, grant.tenant, grant.conversation).await;
-    if summary.and_then(|summary| summary.has_owner()).map_err(|error| Problem::port(&error))? { Err(superseded()) } else { Ok(()) }
+    if summary.and_then(|summary| summary.has_owner()).map_err(|error| problem::of_port(&error))? {
+        Err(superseded())
+    } else {
+        Ok(())
+    }
 }
 
 pub(super) fn superseded() -> Problem {

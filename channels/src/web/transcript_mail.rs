@@ -1,7 +1,7 @@
 //! `POST /v1/web/email_transcript`: hands a visitor's request to the inbox's mailbox, which may run on another node.
 
 use super::service::WebService;
-use crate::problem::Problem;
+use crate::problem;
 use crate::request::{Reply, body};
 use crate::shared::admit;
 use axum::body::Body;
@@ -9,6 +9,7 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::Response;
 use std::sync::Arc;
+use tidegate_http::Problem;
 use tidegate_model::Millis;
 use tidegate_model::port::BoxFuture;
 
@@ -37,5 +38,5 @@ pub(crate) async fn email_transcript(State(web): State<Arc<WebService>>, headers
     let response = (callbacks.0)(passed.map_err(|_| Problem::of("internal", "the mailbox's name is not valid"))?).await;
     // Without a leader, or while the mailbox starts, the answer has no body.
     let is_answered = response.status() == StatusCode::ACCEPTED || response.headers().contains_key(header::CONTENT_TYPE);
-    if is_answered { Ok(response) } else { Err(Problem::busy(Millis(1_000))) }
+    if is_answered { Ok(response) } else { Err(problem::busy(Millis(1_000))) }
 }

@@ -6,12 +6,12 @@
 //! such a decision. It refuses to know sockets: the rims move these texts and nothing else.
 
 use crate::names::NameTable;
-use crate::problem::Problem;
 use crate::{desk, item, web};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
 use std::sync::Arc;
+use tidegate_http::Problem;
 use tidegate_model::file::{FileHash, FileRef};
 use tidegate_model::output::{Item, Presence, Rescind, SeatNotice};
 use tidegate_model::port::{OfferContext, OpenClaim, OpenOffer, SeatSnapshot, Standing, TranscriptItem, WaitInterval};

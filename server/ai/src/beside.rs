@@ -6,9 +6,9 @@ use parking_lot::RwLock;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
+use tidegate_ai::Modes;
 use tidegate_ai::internal::{Answering, Audience, Finding};
 use tidegate_ai::mind::{BEFORE_MAX, Line, Question, Speaker};
-use tidegate_ai::{Mind, Modes};
 use tidegate_answers::dialogue::{Found, LABELS, Mode};
 use tidegate_answers::signals::{Mood, Signals};
 use tidegate_channels::desk::{Assistant, Draft, Hint, Judged, Said};
@@ -111,7 +111,7 @@ async fn drafted(minds: &[Helper], question: Question) -> Option<Found> {
         let answer = mind.answer(question.clone(), Audience::Agent).await.unwrap_or_default();
         let is_passage = matches!(answer.finding, Finding::Passage(..));
         let citations = if let Finding::Written(_, cited) = &answer.finding { cited.len() } else { 0 };
-        match answer.into_reply().found.filter(|found| may(found, modes)) {
+        match answer.into_found().filter(|found| may(found, modes)) {
             Some(found) if !is_passage => return Some(Found { text: plain(&found.text, citations), ..found }),
             found => passage = passage.or(found),
         }

@@ -10,9 +10,9 @@ use parking_lot::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
+use tidegate_ai::Faqs;
 use tidegate_ai::internal::{Answer, Answerer, Answering, Audience, Embedder, FaqAnswer, Finding, Library, Matching, Writer};
-use tidegate_ai::mind::{Fault, Line, Question, Reply};
-use tidegate_ai::{Faqs, Mind};
+use tidegate_ai::mind::{Fault, Line, Question};
 use tidegate_answers::answer::Answers;
 use tidegate_answers::faq::{Entry, Faq};
 use tidegate_answers::internal::{Action, add_entries};
@@ -336,13 +336,6 @@ impl Answering for Current {
 
     fn describe(&self, picture: Vec<u8>, is_chinese: bool) -> BoxFuture<Result<Costly<String>, PictureError>> {
         self.with(Arc::default()).describe(picture, is_chinese)
-    }
-}
-
-impl Mind for Current {
-    fn ask(&self, question: Question) -> BoxFuture<Result<Reply, Fault>> {
-        let answer = self.answer(question, Audience::Customer);
-        Box::pin(async move { answer.await.map(Answer::into_reply) })
     }
 
     fn timeout(&self) -> Duration {

@@ -11,8 +11,8 @@ use futures_util::StreamExt as _;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_ai::internal::{ClassRules, Hooks, Note, Services, hand_over_all, serve_within};
-use tidegate_ai::rim::give_back;
+use tidegate_ai::internal::{ClassRules, Hooks, Note, Services, hand_over_all};
+use tidegate_ai::rim::{give_back, serve};
 use tidegate_ai::{AiAgent, AiError, Ports};
 use tidegate_core::tenant::NAMES_SINCE;
 use tidegate_model::input::{Admin, Input};
@@ -235,7 +235,7 @@ impl Seat {
             // A task of its own for its panics, which ends with this one.
             let mut run = JoinSet::new();
             let (mind, until) = (Arc::new(self.mind.clone()), ordered_away(orders.clone()));
-            run.spawn(serve_within(self.place().ports(), self.settings.clone(), mind, hooks.clone(), until));
+            run.spawn(serve(self.place().ports(), self.settings.clone(), mind, Some(hooks.clone()), until));
             // A seat that a supervisor signs out stays so. One that was disabled or suspended comes back when that is over.
             let lost_access = async {
                 loop {

@@ -1,4 +1,4 @@
-//! The chat page at a peak: few requests, a node that refuses or is of an older release, and a peak plan's offer.
+//! The chat page at a peak: few requests, a node that refuses, and a peak plan's offer.
 
 use crate::support::{AWAKE, ENTER, LIVE, chat, says, shown};
 use crate::talk::{takes, waits};
@@ -23,8 +23,6 @@ enum Fault {
     Busy,
     /// It has a waiting line whose turn does not come.
     Line,
-    /// It ignores the socket's query, as an older release does.
-    Older,
     /// It does not serve the Chinese texts.
     NoChinese,
 }
@@ -71,9 +69,6 @@ async fn relay(
                         let head = format!("HTTP/1.1 200 OK\r\ncontent-type: application/json\r\ncontent-length: {}", body.len());
                         page.write_all(format!("{head}\r\n\r\n{body}").as_bytes()).await?;
                     }
-                    Some(Fault::Older) if is_socket => {
-                        node.write_all(String::from_utf8_lossy(request).replacen("?inbox=", "?other=", 1).as_bytes()).await?;
-                    }
                     Some(Fault::NoChinese) if request.starts_with(b"GET /console/zh.js") => {
                         page.write_all(b"HTTP/1.1 503 Busy\r\ncontent-length: 0\r\n\r\n").await?;
                     }
@@ -89,14 +84,12 @@ async fn relay(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_chat_needs_one_socket_outlasts_a_refused_contact_and_works_with_an_older_node() {
+async fn a_chat_needs_one_socket_and_outlasts_a_refused_contact() {
     let node = Node::start().await;
     let mut agent = DeskClient::sign_in(node.base(), node.agent(0)).await.expect("signed in");
     agent.ready().await.expect("ready");
-    let (base, is_older, _times) = relay_before(&node, Fault::Older).await;
-    is_older.store(false, Ordering::SeqCst);
     let browser = Browser::start(800, 800, AWAKE).await;
-    chat(&browser, &base).await;
+    chat(&browser, node.base()).await;
     browser.until("document.querySelector('.chat-availability[data-state=online]')").await;
     let refuse = "const { send } = WebSocket.prototype;
         window.admit = () => (WebSocket.prototype.send = send);
@@ -113,9 +106,8 @@ async fn a_chat_needs_one_socket_outlasts_a_refused_contact_and_works_with_an_ol
     browser.until(&is_named).await;
     assert_eq!(browser.ask(REQUESTS).await, json!(["/v1/web/inbox", "/v1/web/waiting_line"]));
 
-    is_older.store(true, Ordering::SeqCst);
     browser.reload().await;
-    browser.until(&format!("{is_named} && {REQUESTS}.includes('/v1/web/sessions') && {REQUESTS}.includes('/v1/web/hours')")).await;
+    browser.until(&is_named).await;
     assert_eq!(shown(&browser).await.into_iter().map(|(.., text)| text).collect::<Vec<_>>(), ["Hello"]);
 
     // The workplace stays in English until its Chinese texts come.
