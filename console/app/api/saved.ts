@@ -112,7 +112,6 @@ const INSTALLATION = "installation";
 
 /** Forgets what another installation at this address left in the tab: its tenants, seats and contacts have the same numbers. */
 export function claimTab(installation?: string | null): void {
-  // A node of an older release names none.
   if (!installation) return;
   if ((tabStore.get(INSTALLATION) ?? installation) !== installation) {
     forgetDeskData();

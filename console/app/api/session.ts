@@ -94,3 +94,6 @@ export const switchAddress = signal<string | null>(null);
 
 /** The key of `browserStore` under which something is kept for the signed-in agent alone. */
 export const ownKey = (name: string): string => inherit(`desk.${name}`, installationKey(`desk.${name}.${deskGrant.peek()?.me.person ?? ""}`));
+
+/** The most past contacts that a desk gets at once. */
+export const DESK_CONTACTS_PAGE = 20;

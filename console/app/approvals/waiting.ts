@@ -13,17 +13,17 @@ export const hasApprovals = signal(false);
 
 const watched = computed(() => (may("act_at_any_seat") ? tenant.value : null));
 
-/** Also renews the count. */
-export async function listCalls(view: "all" | "waiting", offset: number, max: number): Promise<Schemas["ToolCallList"]> {
+/** Also renews the count. This list's cursor is the number of rows before the page. */
+export async function listCalls(view: "all" | "waiting", offset: number, limit: number): Promise<Schemas["ToolCallList"]> {
   const asked = watched.peek();
-  const list = await ok(staff.GET("/v1/tenants/{tenant}/tool-calls", { params: { path: inTenant(), query: { view, offset, max } } }));
+  const list = await ok(staff.GET("/v1/tenants/{tenant}/tool-calls", { params: { path: inTenant(), query: { view, cursor: String(offset), limit } } }));
   if (asked === watched.peek()) [approvalsWaiting.value, hasApprovals.value] = [list.waiting, list.in_use];
   return list;
 }
 
 /** After a failure the last count stays. */
 export async function countApprovals(): Promise<void> {
-  await listCalls("waiting", 0, 0).catch(() => {});
+  await listCalls("waiting", 0, 1).catch(() => {});
 }
 
 /** It goes on in a hidden tab, whose title shows the count. */

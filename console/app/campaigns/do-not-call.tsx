@@ -62,7 +62,7 @@ export function DoNotCall(): VNode {
           {entry && (
             <Notice id="list-entry" tone={entry.listed ? "warn" : "plain"}>
               {t(entry.listed ? "listed" : "not-listed", { address: visibleName(entry.address) })}{" "}
-              {[entry.source && word("listed-by", entry.source), entry.scope && word("scope", entry.scope), entry.added_at && dateTime(entry.added_at)].filter(Boolean).join(" · ")}
+              {[entry.source && word("listed-by", entry.source), entry.scope && word("scope", entry.scope), entry.added_at_ms && dateTime(entry.added_at_ms)].filter(Boolean).join(" · ")}
             </Notice>
           )}
           {entry?.listed && mayUnlist() && <div><Button id="list-remove" onClick={() => open("remove")}>{t("list-remove")}</Button></div>}

@@ -48,7 +48,7 @@ export function Progress({ campaign, changed }: { campaign: Campaign; changed():
       {problem && <Notice tone="bad">{visible(problem)}</Notice>}
       {idle && (
         <Notice id="idle" tone={idle.detail ? "warn" : "plain"}>
-          {visible(idle.text)} {!!idle.until && t("idle-until", { time: dateTime(idle.until) })}
+          {visible(idle.text)} {!!idle.until_ms && t("idle-until", { time: dateTime(idle.until_ms) })}
           {idle.detail && <p lang="en">{visible(idle.detail)}</p>}
         </Notice>
       )}

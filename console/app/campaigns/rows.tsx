@@ -44,7 +44,7 @@ function RowDialog({ row, close }: { row: Row; close(): void }): VNode {
   const columns: Column<Row["attempts"][number]>[] = [
     {
       label: t("time"),
-      cell: ({ conversation, agent, started_at }) => (conversation && agent ? <a href={hrefOf(["conversations"], { conversation })}>{dateTime(started_at)}</a> : dateTime(started_at)),
+      cell: ({ conversation, agent, started_at_ms }) => (conversation && agent ? <a href={hrefOf(["conversations"], { conversation })}>{dateTime(started_at_ms)}</a> : dateTime(started_at_ms)),
     },
     { label: t("address"), cell: ({ address }) => visibleName(row.addresses[address]) },
     { label: t("result"), cell: ({ result, detail }) => <>{word("result", result)} <small class="hint">{visibleName(detail)}</small></> },
@@ -53,7 +53,7 @@ function RowDialog({ row, close }: { row: Row; close(): void }): VNode {
   ];
   const facts: [string, unknown][] = [
     [t("result"), resultOf(row)], [t("addresses"), row.addresses.join(", ")], [t("column-key"), row.key], [t("column-customer"), row.customer], [t("column-zone"), row.zone],
-    [t("consent"), row.consent && t("consent-given", { source: row.consent.source })], [t("column-consent_at"), row.consent?.at], [t("not-before"), row.status === "pending" && row.not_before && dateTime(row.not_before)],
+    [t("consent"), row.consent && t("consent-given", { source: row.consent.source })], [t("column-consent_at"), row.consent?.at], [t("not-before"), row.status === "pending" && row.not_before_ms && dateTime(row.not_before_ms)],
   ];
   return (
     <Dialog wide id="row-dialog" title={t("row-number", { number: row.number })} onClose={close}>
@@ -70,10 +70,10 @@ export function Rows({ campaign: { id, state, counts, settings }, changed }: { c
   const path = `campaigns/${id}`;
   const [{ typed = "", status, result, cursors }, set] = useState<{ typed?: string; status?: string; result?: string; cursors: number[] }>({ cursors: [] });
   const change = (changes: object): void => set((before) => ({ ...before, cursors: [], ...changes }));
-  const [search, after, saving] = [useSettled(typed.trim()) || undefined, cursors.at(-1), useAction()];
+  const [search, cursor, saving] = [useSettled(typed.trim()) || undefined, cursors.at(-1), useAction()];
   const { data, error, reload } = useLoad(
-    () => api.get<Schemas["CampaignRows"]>(`${path}/rows`, { status, result, search, after, limit: PAGE_ROWS }),
-    [status, result, search, after],
+    () => api.get<Schemas["CampaignRows"]>(`${path}/rows`, { status, result, search, cursor, limit: PAGE_ROWS }),
+    [status, result, search, cursor],
     // A search reads the whole list, so it is not repeated.
     search ? undefined : REFRESH_MS,
   );
@@ -115,7 +115,7 @@ export function Rows({ campaign: { id, state, counts, settings }, changed }: { c
       )}
       <Failure error={saving.error ?? error} />
       <Table id="rows" caption={t("rows")} columns={columns} rows={data?.rows ?? (error ? [] : undefined)} empty={counts.rows ? undefined : t("no-rows")} attributes={({ number }) => ({ key: number })} />
-      <Pager previous={cursors.length > 0 && (() => change({ cursors: cursors.slice(0, -1) }))} next={!!data?.next && (() => change({ cursors: [...cursors, data.next] }))}>
+      <Pager previous={cursors.length > 0 && (() => change({ cursors: cursors.slice(0, -1) }))} next={!!data?.next_cursor && (() => change({ cursors: [...cursors, data.next_cursor] }))}>
         {data && t("rows-of", { from: cursors.length * PAGE_ROWS + 1, to: cursors.length * PAGE_ROWS + data.rows.length, of: data.total })}
       </Pager>
       {dialog.upload && <UploadDialog hasRows path={`${path}/import`} added={refresh} close={close} />}

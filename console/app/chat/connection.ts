@@ -29,10 +29,8 @@ let isWanted = false;
 let attempts = 0;
 /** The waiting line has called this visitor. */
 let isCalled = false;
-/** A node of an older release was met, which takes only a token in its `hello`. */
-let hasMetOlderNode = false;
-/** This connection may open the session, and is told availability and agents' names. */
-let getsUpdates = false;
+/** A WebSocket may open the session, and is told availability and agents' names. */
+let usesSocket = false;
 /** Its `hello` asks for a session that has not come yet. */
 let awaitsSession = false;
 let followedQueue: string | undefined;
@@ -43,7 +41,7 @@ let typingTimer: number | undefined;
 let typedAt = -TYPING_EVERY_MS;
 let seenReply = 0;
 
-const address = (): string => `${base}v1/web/ws${getsUpdates ? `?${socketQuery()}${isCalled ? "&called=1" : ""}` : ""}`;
+const address = (): string => `${base}v1/web/ws${usesSocket ? `?${socketQuery()}${isCalled ? "&called=1" : ""}` : ""}`;
 
 /** The connection names the agents of the items after this one. */
 export const namesToldAfter = signal(Infinity);
@@ -77,10 +75,9 @@ async function hello(): Promise<object | null> {
   isCalled = !maySkipLine() && (await checkTurn());
   endFallback();
   attempts += 1;
-  const usesSocket = attempts % FALLBACK_EVERY > 0;
-  getsUpdates = usesSocket && !hasMetOlderNode;
-  awaitsSession = getsUpdates && !hasFreshToken();
-  if (!getsUpdates && !hasFreshToken()) {
+  usesSocket = attempts % FALLBACK_EVERY > 0;
+  awaitsSession = usesSocket && !hasFreshToken();
+  if (!usesSocket && !hasFreshToken()) {
     await openSession().catch((failure: HelloFailure) => {
       // The node has answered, so the next attempt takes the same way.
       if (failure.state === "busy") attempts -= 1;
@@ -89,9 +86,7 @@ async function hello(): Promise<object | null> {
   }
   outbox.rewind();
   followedQueue = site.peek().queue;
-  // Even a null `queue` makes an older node refuse, which is how it is recognised.
-  const queue = getsUpdates ? (followedQueue ?? null) : undefined;
-  if (usesSocket) return { type: "hello", ...(awaitsSession ? { session: credentials() } : { token: session.token }), after: newest.peek(), queue };
+  if (usesSocket) return { type: "hello", ...(awaitsSession ? { session: credentials() } : { token: session.token }), after: newest.peek(), queue: followedQueue ?? null };
   const mine = (fallback = new AbortController());
   await listen(take, mine.signal);
   if (fallback === mine) endFallback();
@@ -108,11 +103,11 @@ function take(frame: Frame): void {
     case "welcome":
       attempts = 0;
       isPolling.value = !!fallback;
-      namesToldAfter.value = getsUpdates ? (frame.n ?? 0) : Infinity;
+      namesToldAfter.value = usesSocket ? (frame.n ?? 0) : Infinity;
       outbox.merge();
       link.live();
       followQueue();
-      if (!getsUpdates) checkCalls();
+      if (!usesSocket) checkCalls();
       break;
     case "availability":
       takeAvailability(frame);
@@ -144,7 +139,7 @@ function take(frame: Frame): void {
       break;
     case "error":
       if (moveToRegion(frame.problem)) return link.stop();
-      if (getsUpdates && !isLive.peek() && endAttempt(frame.problem)) return;
+      if (usesSocket && !isLive.peek() && endAttempt(frame.problem)) return;
       if (frame.client_msg_id) isPutOff.value = false;
       refused(frame.client_msg_id, frame.problem);
   }
@@ -152,13 +147,11 @@ function take(frame: Frame): void {
 }
 
 /** Takes an error that comes before the welcome, and says whether the connection is over. */
-function endAttempt({ status = 500, field, retry_after_ms }: Problem): boolean {
-  const isOlderNode = field === "token" || field === "queue";
-  if (!isOlderNode && !awaitsSession && !retry_after_ms) return false;
+function endAttempt({ status = 500, retry_after_ms }: Problem): boolean {
+  if (!awaitsSession && !retry_after_ms) return false;
   // Sockets get through.
   attempts = 0;
-  hasMetOlderNode = isOlderNode;
-  link.fail(isOlderNode ? { state: link.state.peek(), after: 1 } : failureOf(status, Number(retry_after_ms)));
+  link.fail(failureOf(status, Number(retry_after_ms)));
   return true;
 }
 
@@ -166,7 +159,7 @@ function endAttempt({ status = 500, field, retry_after_ms }: Problem): boolean {
 export function followQueue(): void {
   if (!isLive.peek()) return;
   const { queue } = site.peek();
-  if (!getsUpdates) checkHours();
+  if (!usesSocket) checkHours();
   else if (queue !== followedQueue) link.send({ type: "availability", queue });
   followedQueue = queue;
 }
@@ -190,7 +183,7 @@ function receive(item: Item): void {
   const isAfterPosition = item.at > (position.peek()?.at ?? 0);
   if (isAfterPosition && ["assigned", "ended", "transferred", "began"].includes(item.kind)) position.value = undefined;
   if (item.kind === "began") isPutOff.value = false;
-  if (!getsUpdates && ["queued", "ended"].includes(item.kind)) checkHours();
+  if (!usesSocket && ["queued", "ended"].includes(item.kind)) checkHours();
 }
 
 function refused(id: string | undefined, { type = "", status }: Problem): void {

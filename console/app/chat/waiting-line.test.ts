@@ -27,7 +27,7 @@ test("a place is drawn once, outlasts a reload and is given up on admission", as
 
 test.each([
   ["has no line", () => Response.json({})],
-  ["is of an older release", () => Response.json({}, { status: 404 })],
+  ["lacks the route", () => Response.json({}, { status: 404 })],
   ["cannot be reached", () => { throw new TypeError("no connection"); }],
 ])("nobody waits if the node %s", async (_, given) => {
   answer = given;

@@ -43,7 +43,7 @@ function ContactFacts({ contact, catalog }: { contact: Contact; catalog?: Catalo
   return (
     <Facts
       facts={[
-        [t("channel"), visibleName(contact.channel) || channelName(catalog, contact.account)],
+        [t("channel"), visibleName(contact.channel) || channelName(catalog, contact.account_id)],
         [t("direction"), contact.direction !== "inbound" && named("direction", contact.direction)],
         [t("queue"), contact.queue && queueName(catalog, contact.queue)],
         [t("handled-by"), agents.join(t("list-join"))],
@@ -77,7 +77,7 @@ export function Detail({ id, catalog, match, back, customer }: Props): VNode {
         <Avatar name={name} size={36} />
         <div class="grow">
           <h2><bdi>{name || number}</bdi></h2>
-          {contact && <p class="hint">{name && `${number} `}<Outcome outcome={contact.outcome} /></p>}
+          {contact && <p class="hint">{name && `${number} `}<Outcome outcome={contact.exit} /></p>}
         </div>
         {contact && contact.direction !== "internal" && (
           <a class="button quiet icon" id="customer-page" href={hrefOf(["customers", contact.conversation])} title={t("customer-page")} aria-label={t("customer-page")}>

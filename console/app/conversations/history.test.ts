@@ -15,19 +15,19 @@ test("short pages are joined, with a bounded number of requests and without empt
   const asked: URLSearchParams[] = [];
   vi.stubGlobal("fetch", async (request: Request) => {
     asked.push(new URL(request.url).searchParams);
-    return Response.json({ contacts: [{ contact: String(asked.length) }], next: `after ${asked.length}`, current: true });
+    return Response.json({ contacts: [{ contact: String(asked.length) }], next_cursor: `after ${asked.length}`, current: true });
   });
   const found = await search(filterIn(new URLSearchParams("q=kettle")));
-  expect([found.contacts.length, found.next]).toEqual([5, "after 5"]);
-  expect([...asked[0].keys()]).toEqual(["q", "zone", "summaries", "max"]);
-  expect([asked[1].get("after"), asked[1].get("max")]).toEqual(["after 1", "19"]);
+  expect([found.contacts.length, found.next_cursor]).toEqual([5, "after 5"]);
+  expect([...asked[0].keys()]).toEqual(["q", "zone", "summaries", "limit"]);
+  expect([asked[1].get("cursor"), asked[1].get("limit")]).toEqual(["after 1", "19"]);
 });
 
 test("a contact is found by its number, and a search without a word finds nothing", async () => {
   vi.stubGlobal("fetch", async (request: Request) => {
     const query = new URL(request.url).searchParams;
-    const contacts = query.has("q") ? ["9", "7"] : [String(Math.min(Number(query.get("after")) - 1, 50))];
-    return Response.json({ contacts: contacts.map((contact) => ({ contact })), next: null, current: true });
+    const contacts = query.has("q") ? ["9", "7"] : [String(Math.min(Number(query.get("cursor")) - 1, 50))];
+    return Response.json({ contacts: contacts.map((contact) => ({ contact })), next_cursor: null, current: true });
   });
   const found = async (q: string): Promise<string> => (await search(filterIn(new URLSearchParams({ q })))).contacts.map(({ contact }) => contact).join();
   expect(await Promise.all(["7", "Contact 12", "#12", "99", '"'].map(found))).toEqual(["7,9", "12,9,7", "12,9,7", "9,7", ""]);

@@ -9,7 +9,7 @@ import { hasNoWord } from "../lib/text";
 export type Contact = Schemas["PastContact"];
 type Query = paths["/v1/tenants/{tenant}/history"]["get"]["parameters"]["query"];
 
-/** The address and the API use the same names. */
+/** The address and the API use the same names, except that the API calls the outcome `exit`. */
 export const FILTERS = ["q", "from", "to", "queue", "channel", "agent", "agent_at", "outcome", "direction", "customer", "reference", "conversation", "tag", "no_queue", "counted"] as const;
 export type FilterName = (typeof FILTERS)[number];
 export type Filter = Record<FilterName, string>;
@@ -35,8 +35,8 @@ export const changed = (filter: Filter, change: Partial<Filter>): Filter =>
 
 type Page = Schemas["HistoryPage"];
 
-function read(filter: Filter, after: string | undefined, max: number): Promise<Page> {
-  const query = { ...Object.fromEntries(Object.entries(filter).filter(([, value]) => value)), zone, summaries: true, after, max } as Query;
+function read({ outcome, ...filter }: Filter, cursor: string | undefined, limit: number): Promise<Page> {
+  const query = { ...Object.fromEntries(Object.entries(filter).filter(([, value]) => value)), zone, exit: outcome || undefined, summaries: true, cursor, limit } as Query;
   return ok(staff.GET("/v1/tenants/{tenant}/history", { params: { path: inTenant(), query } }));
 }
 
@@ -46,18 +46,18 @@ async function numbered(filter: Filter): Promise<Contact[]> {
   return id ? (await read({ ...filter, q: "" }, String(Number(id) + 1), 1)).contacts.filter(({ contact }) => contact === id) : [];
 }
 
-export async function search(filter: Filter, after?: string): Promise<Page> {
-  if (hasNoWord(filter.q)) return { contacts: [], next: null, current: true };
-  const [named, found] = await Promise.all([numbered(filter), fill(filter, after)]);
-  return { ...found, contacts: [...(after ? [] : named), ...found.contacts.filter(({ contact }) => contact !== named[0]?.contact)] };
+export async function search(filter: Filter, cursor?: string): Promise<Page> {
+  if (hasNoWord(filter.q)) return { contacts: [], next_cursor: null, current: true };
+  const [named, found] = await Promise.all([numbered(filter), fill(filter, cursor)]);
+  return { ...found, contacts: [...(cursor ? [] : named), ...found.contacts.filter(({ contact }) => contact !== named[0]?.contact)] };
 }
 
-async function fill(filter: Filter, after?: string): Promise<Page> {
-  let found: Page = { contacts: [], next: after, current: true };
+async function fill(filter: Filter, cursor?: string): Promise<Page> {
+  let found: Page = { contacts: [], next_cursor: cursor, current: true };
   for (let asked = 0; asked < REQUESTS_MAX && found.contacts.length < ROWS; asked++) {
-    const page = await read(filter, found.next ?? undefined, ROWS - found.contacts.length);
+    const page = await read(filter, found.next_cursor ?? undefined, ROWS - found.contacts.length);
     found = { ...page, contacts: [...found.contacts, ...page.contacts] };
-    if (!found.next) break;
+    if (!found.next_cursor) break;
   }
   return found;
 }

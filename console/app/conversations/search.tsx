@@ -23,8 +23,8 @@ import { Outcome } from "./outcome";
 const PREVIEW_MAX = 300;
 
 function Result({ contact, catalog, href, isChosen }: { contact: Contact; catalog?: Catalog; href: string; isChosen: boolean }): VNode {
-  const { began_ms, queue, agent, account, snippet } = contact;
-  const Icon = channelIcon(contact.call ? "voice" : (catalog?.channels.find((one) => String(one.account) === account)?.kind ?? "web"));
+  const { began_ms, queue, agent, account_id: account, snippet } = contact;
+  const Icon = channelIcon(contact.call ? "voice" : (catalog?.channels.find((one) => one.account === account)?.kind ?? "web"));
   const name = visibleName(contact.customer_name);
   const preview = itemText({ ai: !snippet && contact.preview?.from === "agent", text: (snippet ?? contact.preview)?.text });
   const about = [queue && queueName(catalog, queue), agent && agentName(contact.agent_name, agent)].filter(Boolean);
@@ -37,7 +37,7 @@ function Result({ contact, catalog, href, isChosen }: { contact: Contact; catalo
         <span class="archive-about hint">
           <Icon size={13} role="img" aria-label={channelName(catalog, account)} />
           <span class="grow ellipsis">{about.map((part, at) => <>{at > 0 && " · "}<bdi>{part}</bdi></>)}</span>
-          <Outcome outcome={contact.outcome} />
+          <Outcome outcome={contact.exit} />
         </span>
         {preview && <span class="archive-snippet" dir="auto">{previewText(snippet ? undefined : contact.preview?.from, visible(preview.slice(0, PREVIEW_MAX)))}</span>}
       </a>
@@ -53,7 +53,7 @@ export function Search(): VNode {
   const [paging, setPaging] = useState({ key, cursors: [] as string[] });
   const cursors = paging.key === key ? paging.cursors : [];
   const { data, error } = useLoad(() => search(filter, cursors.at(-1)), [key, cursors.at(-1)]);
-  const [next, isFiltered] = [data?.next, Object.values(filter).some(Boolean)];
+  const [next, isFiltered] = [data?.next_cursor, Object.values(filter).some(Boolean)];
   const listed = data?.contacts.find((one) => one.contact === chosen);
   function searchFor(wanted: Filter): void {
     navigate(hrefOf(["conversations"], wanted));

@@ -25,22 +25,22 @@ function opening({ items, call, reference }: Contact): string {
   return visibleName(first?.erased ? t("message-erased") : first?.text || first?.file?.name || reference || t(call ? "phone-call" : "no-messages"));
 }
 
-function Outcome({ contact: { outcome } }: { contact: Contact }): VNode {
+function Outcome({ contact: { exit: outcome } }: { contact: Contact }): VNode {
   if (!outcome) return <Badge tone="accent">{t("open")}</Badge>;
   return <Badge tone={outcome === "served" ? "good" : "plain"}>{t(t.has(`outcome-${outcome}`) ? `outcome-${outcome}` : "outcome-other")}</Badge>;
 }
 
 export function Contacts({ customer }: { customer: Customer }): VNode {
   const catalog = useCatalog();
-  const { rows, error, more, busy } = usePaged(async (after) => {
-    const params = { path: inTenant({ customer: customer.id }), query: { after, items: true, max: PAGE } };
+  const { rows, error, more, busy } = usePaged(async (cursor) => {
+    const params = { path: inTenant({ customer: customer.id }), query: { cursor, items: true, limit: PAGE } };
     const page = await ok(staff.GET("/v1/tenants/{tenant}/customers/{customer}/contacts", { params }));
-    return { ...page, rows: page.contacts };
+    return { ...page, rows: page.contacts, next: page.next_cursor };
   }, [customer.id, customer.etag, customer.merged.length].join());
   function row(one: Contact): VNode {
-    const kind = catalog?.channels.find(({ account }) => String(account) === one.account)?.kind;
+    const kind = catalog?.channels.find(({ account }) => account === one.account_id)?.kind;
     const Icon = channelIcon(one.call ? "voice" : (kind ?? "web"));
-    const facts = [dateTime(one.began_ms), channelName(catalog, one.account), one.queue && queueName(catalog, one.queue), visibleName(one.agent_name)];
+    const facts = [dateTime(one.began_ms), channelName(catalog, one.account_id), one.queue && queueName(catalog, one.queue), visibleName(one.agent_name)];
     return (
       <li key={one.contact}>
         <a href={hrefOf(["conversations", one.contact])} data-contact={one.contact}>

@@ -48,10 +48,10 @@ export async function pageOfContacts({ stage, queue, agent, after }: ContactFilt
   const contacts: Contact[] = [];
   let next = after;
   for (let asked = 0; asked < REQUESTS_MAX && contacts.length < ROWS; asked++) {
-    const query = { ...stageFilter(stage), queue, agent, after: next, summaries_since: withNames ? 0 : undefined, max: ROWS - contacts.length };
+    const query = { ...stageFilter(stage), queue, agent, cursor: next, summaries_since: withNames ? 0 : undefined, limit: ROWS - contacts.length };
     const page = await ok(staff.GET("/v1/tenants/{tenant}/contacts", { params: { path: inTenant(), query } }));
     contacts.push(...page.contacts);
-    next = page.next ?? undefined;
+    next = page.next_cursor ?? undefined;
     if (!next) break;
   }
   return { contacts, next };

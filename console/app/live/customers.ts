@@ -36,7 +36,7 @@ export async function readCustomer(conversation: string): Promise<Schemas["Custo
   return found.then(({ customers }) => customers[0], () => undefined);
 }
 
-export async function readItems(conversation: string, after: number, max: number): Promise<Item[]> {
-  const params = { path: inTenant({ conversation }), query: { after, max } };
+export async function readItems(conversation: string, after: number, limit: number): Promise<Item[]> {
+  const params = { path: inTenant({ conversation }), query: { after, limit } };
   return (await ok(staff.GET("/v1/tenants/{tenant}/conversations/{conversation}/messages", { params }))).items;
 }

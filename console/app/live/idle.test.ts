@@ -5,7 +5,7 @@ import { countIdlePeople } from "./idle";
 
 const idle = vi.hoisted(() => ({ agents: [] as { ai: boolean }[] }));
 vi.mock("../ui/names", () => ({
-  readLive: ({ offset, max }: { offset: number; max: number }) => Promise.resolve({ agents: idle.agents.slice(offset, offset + max), of: idle.agents.length }),
+  readLive: ({ offset, limit }: { offset: number; limit: number }) => Promise.resolve({ agents: idle.agents.slice(offset, offset + limit), of: idle.agents.length }),
 }));
 
 test("AI agents are not counted, on whichever page they stand", async () => {

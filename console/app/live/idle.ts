@@ -9,7 +9,7 @@ export const hasAiAgent = (view: LiveView): boolean => view.queues.some((queue) 
 export async function countIdlePeople(): Promise<number> {
   let people = 0;
   for (let offset = 0; ; offset += PAGE) {
-    const { agents, of } = await readLive({ state: "ready", offset, max: PAGE });
+    const { agents, of } = await readLive({ state: "ready", offset, limit: PAGE });
     people += agents.filter((agent) => !agent.ai).length;
     if (offset + PAGE >= of) return people;
   }

@@ -23,7 +23,7 @@ const POLL_MS = 500;
 export default function Live(): VNode {
   const [filter, setFilter] = useState<AgentFilter>({ q: "", offset: 0 });
   const [shown, show] = useState<{ agent?: Agent; queue?: string }>({});
-  const { data, error } = useLoad(() => readLive({ ...filter, max: ROWS }), [filter.q.trim(), filter.state, filter.offset], POLL_MS);
+  const { data, error } = useLoad(() => readLive({ ...filter, limit: ROWS }), [filter.q.trim(), filter.state, filter.offset], POLL_MS);
   const hour = useLoad(readLastHour, [], TREND_POLL_MS);
   const figures = useLoad(() => readFigures(staff, inTenant().tenant, now()), [], FIGURES_POLL_MS);
   // The last view stays while another page of agents loads, so that the search field keeps its focus.

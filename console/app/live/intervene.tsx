@@ -102,7 +102,7 @@ export function Reassign({ view, contact, reload }: { view: LiveView; contact: C
     one.seat !== agentOf(contact) && !(one.ai && isKept(stage)) && (mustBeAvailable ? one.available : isAsleep || one.state !== "signed_out");
   const reassign = (): Promise<void> => run(async () => {
     // The agent may have paused since they were chosen.
-    const now = mustBeAvailable && agent ? (await readLive({ queue: own?.name, max: AGENTS_CHECKED })).agents : [];
+    const now = mustBeAvailable && agent ? (await readLive({ queue: own?.name, limit: AGENTS_CHECKED })).agents : [];
     const isGone = now.some((one) => one.seat === agent && !one.available);
     setUnavailable(isGone ? agent : undefined);
     if (isGone) return;

@@ -33,7 +33,7 @@ const readable = (...path: string[]): string | undefined => (may("read_transcrip
 
 /** The open tickets, and those of them that the filter keeps. */
 function useTickets(filter: Query, turn: number): { data?: Schemas["Orders"]; error?: unknown; tickets: Order[] } {
-  const { data, error } = useLoad(() => ok(staff.GET("/v1/tenants/{tenant}/orders", { params: { path: inTenant(), query: { max: TICKETS_MAX, names: true } } })), [turn]);
+  const { data, error } = useLoad(() => ok(staff.GET("/v1/tenants/{tenant}/orders", { params: { path: inTenant(), query: { limit: TICKETS_MAX, names: true } } })), [turn]);
   const tickets = data?.orders.filter(({ queue, seat }) => (!filter.queue || queue === filter.queue) && (!filter.agent || seat === filter.agent)) ?? [];
   return { data, error, tickets };
 }

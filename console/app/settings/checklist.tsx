@@ -26,9 +26,9 @@ async function readState(): Promise<TenantState> {
     ok(staff.GET("/v1/tenants/{tenant}/agents", { params: { path } })),
     editPolicy(),
     ok(staff.GET("/v1/tenants/{tenant}/replies", { params: { path } })),
-    ok(staff.GET("/v1/tenants/{tenant}/contacts", { params: { path, query: { max: 1 } } })),
+    ok(staff.GET("/v1/tenants/{tenant}/contacts", { params: { path, query: { limit: 1 } } })),
     // A server may keep no history.
-    ok(staff.GET("/v1/tenants/{tenant}/history", { params: { path, query: { from: "2020-01-01", max: 1 } } })).catch(() => undefined),
+    ok(staff.GET("/v1/tenants/{tenant}/history", { params: { path, query: { from: "2020-01-01", limit: 1 } } })).catch(() => undefined),
   ]);
   return { resources, agents, policy: document, replies: replies.length, hasContacts: open.contacts.length > 0 || !!ended?.contacts.length };
 }

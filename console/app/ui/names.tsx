@@ -29,8 +29,9 @@ const CHOICES_MAX = 50;
 const STATES_POLL_MS = 2_000;
 const agents = new Map<string, { name: Promise<string | undefined>; until: number }>();
 
-export async function readLive({ q, ...query }: { q?: string; queue?: string; state?: AgentState; offset?: number; max: number }): Promise<LiveView> {
-  const view = await ok(staff.GET("/v1/tenants/{tenant}/live", { params: { path: inTenant(), query: { ...query, q: q?.trim() || undefined } } }));
+/** This list's cursor is the number of agents before the page. */
+export async function readLive({ q, offset, ...query }: { q?: string; queue?: string; state?: AgentState; offset?: number; limit: number }): Promise<LiveView> {
+  const view = await ok(staff.GET("/v1/tenants/{tenant}/live", { params: { path: inTenant(), query: { ...query, cursor: offset?.toString(), q: q?.trim() || undefined } } }));
   // The API document leaves a queue's members untyped.
   return view as unknown as LiveView;
 }
@@ -39,7 +40,7 @@ const NO_NAMES: Catalog = { queues: [], channels: [] };
 
 /** The tenant's queues and channels, read once. Undefined only while they load. */
 export function useCatalog(): Catalog | undefined {
-  const { data, error } = useLoad(() => readLive({ max: 1 }), []);
+  const { data, error } = useLoad(() => readLive({ limit: 1 }), []);
   return data ?? (error ? NO_NAMES : undefined);
 }
 
@@ -89,7 +90,7 @@ interface AgentFieldProps extends ChoiceProps {
 /** Chooses one agent. A large roster gets a search field. With `usable`, it also shows each agent's state. */
 export function AgentField({ field, empty, usable, queue, removed = [] }: AgentFieldProps): VNode {
   const [{ find }, bind] = useFields({ find: "" });
-  const { data } = useLoad(() => readLive({ q: find, queue, max: CHOICES_MAX }), [find, queue], usable && STATES_POLL_MS);
+  const { data } = useLoad(() => readLive({ q: find, queue, limit: CHOICES_MAX }), [find, queue], usable && STATES_POLL_MS);
   const { data: names } = useLoad(() => agentNames([field.value]), [field.value]);
   const isLarge = useRef(false);
   isLarge.current ||= (data?.of ?? 0) > CHOICES_MAX;

@@ -84,9 +84,9 @@ export function Calls(): VNode {
   const [paging, setPaging] = useState({ key, cursors: [] as string[] });
   const cursors = paging.key === key ? paging.cursors : [];
   const [path, query] = [inTenant(), { ...Object.fromEntries(Object.entries(filter).filter(([, value]) => value)), zone }];
-  const after = cursors.at(-1);
-  const { data, error } = useLoad(() => ok(staff.GET(PATH, { params: { path, query: { ...query, after, max: ROWS } } })) as Promise<Schemas["CallPage"]>, [key, after]);
-  const next = data?.next;
+  const cursor = cursors.at(-1);
+  const { data, error } = useLoad(() => ok(staff.GET(PATH, { params: { path, query: { ...query, cursor, limit: ROWS } } })) as Promise<Schemas["CallPage"]>, [key, cursor]);
+  const next = data?.next_cursor;
   function search(): void {
     navigate(hrefOf(["conversations", "calls"], { ...fields, number: fields.number.normalize("NFKC") }));
     setTurn(turn + 1);

@@ -44,8 +44,8 @@ export function tenantEntry({ conversation, contact: open, account, n, last_even
 
 export function endedEntry(past: Schemas["PastContact"]): Entry {
   const summary = { ...summarise((past.items ?? []).map(fromRow)), name: past.customer_name ?? undefined };
-  const { conversation, contact, queue, account } = past;
-  return { conversation, contact, queue, account, summary, channel: past.channel ?? undefined, status: "ended", n: summary.n, at: past.ended_ms ?? past.began_ms, isMine: true };
+  const { conversation, contact, queue } = past;
+  return { conversation, contact, queue, account: String(past.account_id), summary, channel: past.channel ?? undefined, status: "ended", n: summary.n, at: past.ended_ms ?? past.began_ms, isMine: true };
 }
 
 /** One entry for each conversation, with its newest mention. It is unread if any of them is. */

@@ -7,7 +7,7 @@ import { fromRow } from "../../transcript/rows";
 
 /** One page of its items. */
 export async function readKept(conversation: string, after: number): Promise<Item[]> {
-  const params = { path: { conversation }, query: { after, max: 1_000 } };
+  const params = { path: { conversation }, query: { after, limit: 1_000 } };
   return (await ok(desk.GET("/v1/desk/conversations/{conversation}/messages", { params }))).items.map(fromRow);
 }
 

@@ -121,7 +121,7 @@ export function startSearch(): () => void {
     let isCurrent = true;
     const timer = setTimeout(async () => {
       const page = await ok(isLead
-        ? staff.GET("/v1/tenants/{tenant}/history", { params: { path: deskTenant(), query: { q, max: 100 } } })
+        ? staff.GET("/v1/tenants/{tenant}/history", { params: { path: deskTenant(), query: { q, limit: 100 } } })
         : desk.GET("/v1/desk/contacts", { params: { query: { q } } })).catch(() => undefined);
       if (isCurrent && page) found.value = { text: q, conversations: new Set(page.contacts.map(({ conversation }) => conversation)), isIndexing: !!page.indexing };
     }, SEARCH_AFTER_MS);

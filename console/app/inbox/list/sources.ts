@@ -2,7 +2,7 @@
 
 import { computed, effect, untracked } from "@preact/signals";
 import { ok, type Schemas } from "../../api/client";
-import { desk, staff } from "../../api/session";
+import { desk, staff, DESK_CONTACTS_PAGE } from "../../api/session";
 import { sendFrame } from "../state/outbox";
 import { updateListed } from "../state/preview";
 import { isInboxShown } from "../state/screen";
@@ -21,36 +21,36 @@ const PAGE = 200;
 const POLL_MS = { unassigned: 20_000, all: 10_000, mentions: 10_000 };
 
 function readOwn(list: "mine" | "unassigned" | "all"): Promise<Loaded> {
-  return readPages(async (after, summaries_since) => {
-    const page = await ok(desk.GET("/v1/desk/conversations", { params: { query: { list, after, summaries_since, max: PAGE } } }));
-    return { entries: page.conversations.map((row) => listedEntry(row, list === "mine")), next: page.next, total: page.total, isCut: page.truncated };
+  return readPages(async (cursor, summaries_since) => {
+    const page = await ok(desk.GET("/v1/desk/conversations", { params: { query: { list, cursor, summaries_since, limit: PAGE } } }));
+    return { entries: page.conversations.map((row) => listedEntry(row, list === "mine")), next: page.next_cursor, total: page.total, isCut: page.truncated };
   });
 }
 
 async function countUnassigned(): Promise<Loaded> {
-  const page = await ok(desk.GET("/v1/desk/conversations", { params: { query: { list: "unassigned", max: 1 } } }));
+  const page = await ok(desk.GET("/v1/desk/conversations", { params: { query: { list: "unassigned", limit: 1 } } }));
   return { entries: [], total: page.total, isCut: page.truncated };
 }
 
 function readTenant(): Promise<Loaded> {
-  return readPages(async (after, summaries_since) => {
-    const query = { state: "open", after, summaries_since, max: PAGE } as const;
+  return readPages(async (cursor, summaries_since) => {
+    const query = { state: "open", cursor, summaries_since, limit: PAGE } as const;
     const page = await ok(staff.GET("/v1/tenants/{tenant}/conversations", { params: { path: deskTenant(), query } }));
-    return { entries: page.conversations.flatMap(tenantEntry), next: page.next };
+    return { entries: page.conversations.flatMap(tenantEntry), next: page.next_cursor };
   }, leadMay("read_transcripts"));
 }
 
 /** The newest contacts that the agent has ended. The history's search finds older ones. */
 async function readEnded(): Promise<Loaded> {
   const contacts: Schemas["PastContact"][] = [];
-  let after: string | undefined;
-  for (let pages = 0; pages < 3 && (!pages || after); pages++) {
-    const page = await ok(desk.GET("/v1/desk/contacts", { params: { query: { after } } }));
+  let cursor: string | undefined;
+  for (let pages = 0; pages < 3 && (!pages || cursor); pages++) {
+    const page = await ok(desk.GET("/v1/desk/contacts", { params: { query: { cursor, limit: DESK_CONTACTS_PAGE } } }));
     contacts.push(...page.contacts);
-    after = page.next ?? undefined;
+    cursor = page.next_cursor ?? undefined;
   }
   const newest = contacts.filter((one, at) => one.ended_ms && contacts.findIndex((other) => other.conversation === one.conversation) === at);
-  return { entries: newest.map(endedEntry), total: newest.length, isCut: !!after };
+  return { entries: newest.map(endedEntry), total: newest.length, isCut: !!cursor };
 }
 
 export const showsEverybody = (): boolean => filters.list.value === "all" && leadMay("read_floor");

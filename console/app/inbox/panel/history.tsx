@@ -5,7 +5,7 @@ import { ArrowLeft, History, RotateCcw, Search, Tag } from "lucide-preact";
 import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { ok } from "../../api/client";
-import { desk } from "../../api/session";
+import { desk, DESK_CONTACTS_PAGE } from "../../api/session";
 import { hasNoWord, isComposing } from "../../lib/text";
 import { Avatar } from "../../ui/avatar";
 import { Button } from "../../ui/button";
@@ -32,15 +32,15 @@ export function openHistory(conversation = "", text = "", reading?: Past): void 
   openDialog(DIALOG);
 }
 
-async function search(conversation: string, q: string, after?: string): Promise<PageOf<Past>> {
+async function search(conversation: string, q: string, cursor?: string): Promise<PageOf<Past>> {
   if (hasNoWord(q)) return { rows: [] };
-  const query = { q: q || undefined, conversation: conversation ? fullId(conversation) : undefined, after };
+  const query = { q: q || undefined, conversation: conversation ? fullId(conversation) : undefined, cursor, limit: DESK_CONTACTS_PAGE };
   const asSearch = () => ok(desk.GET("/v1/desk/contacts", { params: { query: { ...query, scope: "team" } } }));
   // The directory knows more of a customer's conversations, but it cannot be searched, and closes with the contact.
   const page = await (query.conversation && !q
-    ? ok(desk.GET("/v1/desk/conversations/{conversation}/customer/contacts", { params: { path: { conversation: query.conversation }, query: { after } } })).catch(asSearch)
+    ? ok(desk.GET("/v1/desk/conversations/{conversation}/customer/contacts", { params: { path: { conversation: query.conversation }, query: { cursor, limit: DESK_CONTACTS_PAGE } } })).catch(asSearch)
     : asSearch());
-  return { ...page, rows: page.contacts };
+  return { ...page, rows: page.contacts, next: page.next_cursor };
 }
 
 function Reader({ past, onBack }: { past: Past; onBack(): void }): VNode {

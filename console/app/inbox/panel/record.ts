@@ -3,7 +3,7 @@
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { ok, type Schemas } from "../../api/client";
-import { desk } from "../../api/session";
+import { desk, DESK_CONTACTS_PAGE } from "../../api/session";
 import { useLoad } from "../../lib/hooks";
 import { fullId } from "../list/model";
 import { sources } from "../list/sources";
@@ -37,11 +37,11 @@ async function read(chat: Chat): Promise<Known> {
   const request = { params: { path: { conversation: fullId(chat.conversation) } } };
   const [customer, page] = await Promise.all([
     ok(desk.GET("/v1/desk/conversations/{conversation}/customer", request)).catch(() => undefined),
-    ok(desk.GET("/v1/desk/conversations/{conversation}/customer/contacts", request)).catch(() => undefined),
+    ok(desk.GET("/v1/desk/conversations/{conversation}/customer/contacts", { params: { ...request.params, query: { limit: DESK_CONTACTS_PAGE } } })).catch(() => undefined),
   ]);
   if (!page) kept.delete(chat);
   rememberName(chat.conversation, customer?.name ?? "");
-  return { customer, earlier: page?.contacts.filter(({ contact }) => contact !== chat.contact), hasMore: Boolean(page?.next) };
+  return { customer, earlier: page?.contacts.filter(({ contact }) => contact !== chat.contact), hasMore: Boolean(page?.next_cursor) };
 }
 
 /** The node answers only while the agent serves or keeps the conversation. What was read by then stays through the wrap-up. */

@@ -2,7 +2,7 @@
 
 import { batch } from "@preact/signals";
 import { ApiError, ok, type Schemas } from "../../api/client";
-import { desk, may, staff } from "../../api/session";
+import { desk, may, staff, DESK_CONTACTS_PAGE } from "../../api/session";
 import { deskTenant } from "../list/access";
 import { fromRow } from "../../transcript/rows";
 import { Chat, sameId } from "./chat";
@@ -27,20 +27,20 @@ const fromRows = (rows: Schemas["TranscriptRow"][]): Item[] => rows.map(fromRow)
 
 /** One of the contacts that the agent ended lately. */
 async function readEnded({ contact }: Chat): Promise<Item[] | null> {
-  let after: string | undefined;
-  for (let pages = 0; pages < ENDED_PAGES && (!pages || after); pages++) {
-    const page = await ok(desk.GET("/v1/desk/contacts", { params: { query: { after } } }));
+  let cursor: string | undefined;
+  for (let pages = 0; pages < ENDED_PAGES && (!pages || cursor); pages++) {
+    const page = await ok(desk.GET("/v1/desk/contacts", { params: { query: { cursor, limit: DESK_CONTACTS_PAGE } } }));
     const found = page.contacts.find((one) => one.contact === contact);
     if (found) return fromRows(found.items ?? []);
-    after = page.next ?? undefined;
+    cursor = page.next_cursor ?? undefined;
   }
   return null;
 }
 
 async function readPaged(source: "staff" | "shared", id: string, after: number): Promise<Item[]> {
-  const [conversation, query] = [id.padStart(32, "0"), { after, max: PAGE }];
+  const [conversation, query] = [id.padStart(32, "0"), { after, limit: PAGE }];
   const page = await (source === "staff"
-    ? ok(staff.GET("/v1/tenants/{tenant}/conversations/{conversation}/transcript", { params: { path: { ...deskTenant(), conversation }, query } }))
+    ? ok(staff.GET("/v1/tenants/{tenant}/conversations/{conversation}/messages", { params: { path: { ...deskTenant(), conversation }, query } }))
     : ok(desk.GET("/v1/desk/conversations/{conversation}/messages", { params: { path: { conversation }, query } })));
   const items = fromRows(page.items);
   return items.length < PAGE ? items : [...items, ...(await readPaged(source, id, items.at(-1)?.n ?? after))];

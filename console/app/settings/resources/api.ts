@@ -58,10 +58,10 @@ export async function readDocument({ kind, name }: Resource, file: string): Prom
 
 export async function listAgents(): Promise<Schemas["Agent"][]> {
   const agents: Schemas["Agent"][] = [];
-  for (let after: string | null | undefined; after !== null; ) {
-    const page: Schemas["AgentPage"] = await ok(staff.GET("/v1/tenants/{tenant}/agents", { params: { path: inTenant(), query: { after, max: 1000 } } }));
+  for (let cursor: string | null | undefined; cursor !== null; ) {
+    const page: Schemas["AgentPage"] = await ok(staff.GET("/v1/tenants/{tenant}/agents", { params: { path: inTenant(), query: { cursor, limit: 1000 } } }));
     agents.push(...page.agents);
-    after = page.next ?? null;
+    cursor = page.next_cursor ?? null;
   }
   return agents;
 }

@@ -31,7 +31,7 @@ const pathOf = ({ id }: Hook) => ({ params: { path: inTenant({ id }) } });
 function DeadLetters({ hook, writable, actions, reload }: { hook: Hook; writable: boolean; actions: RowActions; reload(): Promise<void> }): VNode {
   const [cursors, setCursors] = useState<string[]>([]);
   const letters = useLoad(() => ok(staff.GET("/v1/tenants/{tenant}/webhooks/{id}/dead-letters", {
-    params: { path: inTenant({ id: hook.id }), query: { after: cursors.at(-1), max: LETTERS_PAGE } },
+    params: { path: inTenant({ id: hook.id }), query: { cursor: cursors.at(-1), limit: LETTERS_PAGE } },
   })), [cursors, hook.dead_letters]);
   async function resend(event: string): Promise<void> {
     await ok(staff.POST("/v1/tenants/{tenant}/webhooks/{id}/dead-letters/{event}/resend", { params: { path: inTenant({ id: hook.id, event }) } }));
@@ -44,7 +44,7 @@ function DeadLetters({ hook, writable, actions, reload }: { hook: Hook; writable
     { label: t("last-error"), cell: (row) => <span lang="en">{visible(row.failure)}</span> },
   ];
   const resending = actionColumn(({ id }: Schemas["DeadLetter"]) => <Button small data-resend={id} disabled={actions.busy} onClick={() => actions.run(() => resend(id))}>{t("resend")}</Button>);
-  const next = letters.data?.next;
+  const next = letters.data?.next_cursor;
   return (
     <>
       <h3>{t("dead-letters")}</h3>

@@ -64,12 +64,12 @@ export const takesConversations = (draft: Draft): boolean => draft.takes || take
 
 export async function readAgents(): Promise<Agent[]> {
   const agents: Agent[] = [];
-  let after: string | undefined;
+  let cursor: string | undefined;
   do {
-    const page: Schemas["AgentPage"] = await ok(staff.GET("/v1/tenants/{tenant}/agents", { params: { path: inTenant(), query: { max: 1000, after } } }));
+    const page: Schemas["AgentPage"] = await ok(staff.GET("/v1/tenants/{tenant}/agents", { params: { path: inTenant(), query: { limit: 1000, cursor } } }));
     agents.push(...page.agents);
-    after = page.next ?? undefined;
-  } while (after);
+    cursor = page.next_cursor ?? undefined;
+  } while (cursor);
   return agents;
 }
 
@@ -140,7 +140,7 @@ async function saveAgent(draft: Draft, stored: Stored): Promise<void> {
   if (agent && same(body, { name: agent.name, skills: agent.skills, units: agent.units, disabled: agent.disabled })) return;
   const added = Object.keys(body.skills).filter((skill) => !Object.hasOwn(agent?.skills ?? {}, skill));
   if (added.length > 0 && may("write_policy")) await declareSkills(added);
-  const seat = agent?.seat ?? (await ok(staff.GET("/v1/tenants/{tenant}/agents", { params: { path: inTenant(), query: { max: 1 } } }))).unused_seat;
+  const seat = agent?.seat ?? (await ok(staff.GET("/v1/tenants/{tenant}/agents", { params: { path: inTenant(), query: { limit: 1 } } }))).unused_seat;
   const request = { params: { path: inTenant({ agent: seat }) }, headers: unchanged(agent?.etag), body: { ...body, cost_ms: agent?.cost_ms } };
   await ok(staff.PUT("/v1/tenants/{tenant}/agents/{agent}", request));
   stored.agent = await readAgent(seat);

@@ -50,11 +50,11 @@ function Review({ entry: { request, actions }, onChange, onClose }: { entry: Ent
 }
 
 function List({ state }: { state: string }): VNode {
-  const [pages, setPages] = useState<number[]>([]);
-  const before = pages.at(-1);
-  const { data, error, reload } = useLoad(() => api.get<RequestList>("requests", { state, before }), [before], REFRESH_MS);
+  const [pages, setPages] = useState<string[]>([]);
+  const cursor = pages.at(-1);
+  const { data, error, reload } = useLoad(() => api.get<RequestList>("requests", { state, cursor }), [cursor], REFRESH_MS);
   const [reviewed, setReviewed] = useState<Entry>();
-  const next = data?.next;
+  const next = data?.next_cursor;
   const columns: Column<Entry>[] = [
     { label: t("asked-by"), cell: ({ request }) => visibleName(request.person.name) },
     { label: t("asked-for"), cell: ({ request }) => <><p>{subjectText(request)}</p><Notes request={request} /></> },
