@@ -34,8 +34,7 @@ pub const LEEWAY_S: u64 = 5;
 
 /// The longest time between two checks of an open connection's token, in seconds. The system clock may jump.
 const RECHECK_S_MAX: u64 = 60;
-/// The header parameter that marks a person's session, with the time until which it can be renewed. Nodes of earlier releases refuse
-/// unknown claims, and ignore unknown header parameters; the signature covers both.
+/// The header parameter that marks a person's session, with the time until which it can be renewed. The signature covers it.
 const RENEWABLE_UNTIL: &str = "renewable_until";
 
 /// The header parameter of a desk token's epoch, unless that is zero.
@@ -224,7 +223,7 @@ struct DeskClaims {
     exp: u64,
     tenant: u32,
     seat: String,
-    /// Left out while it is 0, so that nodes of the release before accept the token.
+    /// Left out while it is 0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     generation: Option<u32>,
 }
@@ -274,7 +273,7 @@ impl TokenAuthority {
 
     fn keys(&self) -> Cow<'_, KeyRing> {
         let Some(secrets) = &self.secrets else { return Cow::Borrowed(&self.keys) };
-        // All share one key id, because nodes of earlier releases know no other.
+        // All share one key id, which the tokens that are already issued name.
         let ready = |secret: &Vec<u8>| Ready::new(self.keys.keys[0].kid.clone(), secret);
         Cow::Owned(KeyRing { keys: secrets().iter().filter_map(ready).collect() })
     }

@@ -74,15 +74,12 @@ impl ChatNote {
         serde_json::from_slice(item.body.strip_prefix(b"chat\t").filter(|_| is_note)?).ok()
     }
 
-    /// Logs it, once for each `id`. Does nothing while a node of the cluster could not read it.
+    /// Logs it, once for each `id`.
     ///
     /// # Errors
     /// It may not be durable, and can be logged again.
     pub async fn log(&self, ingress: &dyn Ingress, chat: &CustomerGrant, id: &[u8]) -> Result<(), PortError> {
         let CustomerGrant { tenant, account, conversation, customer } = *chat;
-        if ingress.logic_version(tenant).await? < Annotation::Mail.since() {
-            return Ok(());
-        }
         // A search reads what follows the last tab.
         let body = format!("chat\t{}\t", serde_json::to_string(self).unwrap_or_default());
         let event = EventId(derive("tidegate/chat-mail/1", &[&conversation.0.to_le_bytes(), body.as_bytes(), id]));

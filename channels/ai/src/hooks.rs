@@ -5,19 +5,13 @@ use std::sync::Arc;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{AccountId, ClassName, Millis, QueueName};
 
-/// What the active policy says about a class, and what the nodes and the account mean for one contact.
+/// What the active policy says about a class, and what the account means for one contact.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ClassRules {
     /// Its `idle_close_after`. An unanswered chat ends as missed before then.
     pub idle_limit: Option<Millis>,
     /// Its `people_only`.
     pub is_people_only: bool,
-    /// Whether every node can log choices, forms, tool calls and pictures.
-    pub logs_steps: bool,
-    /// Whether every node can log turns.
-    pub logs_turns: bool,
-    /// Whether every node can log a hand-over together with its message.
-    pub promises_with_transfer: bool,
     /// Whether the account's language is Chinese.
     pub is_chinese: bool,
 }

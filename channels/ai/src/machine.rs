@@ -171,8 +171,7 @@ impl Machine {
 
     pub(crate) fn set_services(&mut self, conversation: ConversationId, services: Option<Arc<dyn Services>>, rules: &ClassRules) {
         if let Some(talk) = self.talks.get_mut(&conversation) {
-            talk.logs_turns = rules.logs_turns && services.is_some();
-            talk.promises_with_transfer = rules.promises_with_transfer && services.is_some();
+            talk.logs_turns = services.is_some();
             talk.language.is_account_chinese = rules.is_chinese;
             talk.services = services;
         }

@@ -18,7 +18,6 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::input::{Closing, SeatAct, SeatInput};
-use tidegate_model::internal::since;
 use tidegate_model::output::{HandOver, Outcome, Presence, Refusal, SeatNotice};
 use tidegate_model::port::{BoxFuture, Ingress, PortError, SeatPort, SeatSink, TranscriptItem};
 use tidegate_model::{ClaimId, ClassName, CommandId, ConversationId, Millis, QueueName, SeatId, TenantId, Timestamp};
@@ -221,7 +220,7 @@ pub async fn serve(
                 Came::Job(conversation, _, number, output) => machine.finished(now(), conversation, number, output),
                 Came::Logged(conversation, _, n) => machine.logged(now(), conversation, n),
                 Came::Class(conversation, class, rules) => {
-                    let services = hooks.as_ref().filter(|_| rules.logs_steps).map(|hooks| hooks.services());
+                    let services = hooks.as_ref().map(|hooks| hooks.services());
                     machine.set_services(conversation, services, &rules);
                     machine.class_with_rules(now(), conversation, class, rules.idle_limit, rules.is_people_only);
                 }
@@ -277,8 +276,7 @@ async fn hand_over(
 
 /// Ends a chat that timed out as missed. The router reads no text, so it takes "I am not sure" for an answer.
 async fn end_unanswered(ports: Ports, number: u64, conversation: ConversationId, claim: ClaimId) -> Came {
-    let is_known = ports.ingress.logic_version(ports.tenant).await.is_ok_and(|version| version >= since::OUTCOMES);
-    let act = if is_known { SeatAct::Close { claim, exit: Closing::Unanswered } } else { SeatAct::TimeOut { claim } };
+    let act = SeatAct::Close { claim, exit: Closing::Unanswered };
     Came::Command(Some(conversation), Command::TimeOut(claim), ports.act(number, act).await)
 }
 

@@ -8,7 +8,6 @@ use crate::thread::Thread;
 use std::sync::Arc;
 use tidegate_channels::channel::Host;
 use tidegate_http::Problem;
-use tidegate_model::internal::since;
 use tidegate_model::output::{Item, Outcome};
 use tidegate_model::port::{AgentGrant, BlobError, OpenClaim, PortError};
 use tidegate_model::{ConversationId, Timestamp};
@@ -26,10 +25,6 @@ pub(crate) fn port(error: PortError) -> Problem {
 /// Nobody learns whether it exists for somebody else.
 pub(crate) fn unknown() -> Problem {
     Problem::of("unknown", "no such mailbox or message for this agent")
-}
-
-pub(crate) fn not_upgraded() -> Problem {
-    Problem::of("unfit", "Bcc, forwarding and merging need every node of the cluster to be upgraded")
 }
 
 pub(crate) fn files(error: BlobError) -> Problem {
@@ -86,8 +81,7 @@ impl Desk {
         for _ in 0..THREADS_MAX {
             if host.serves(agent, id).await.map_err(port)?
                 || host.seats.is_assignee(agent.tenant, agent.seat, id).await.map_err(port)?
-                || (host.ports.ingress.logic_version(agent.tenant).await.is_ok_and(|version| version >= since::OWED_WORK)
-                    && host.seats.has_team_access(agent.tenant, agent.seat, id).await.map_err(port)?)
+                || host.seats.has_team_access(agent.tenant, agent.seat, id).await.map_err(port)?
             {
                 return Ok(true);
             }
@@ -97,18 +91,17 @@ impl Desk {
         Ok(false)
     }
 
-    /// Nodes before this version cannot be asked.
-    async fn may_read_past(&self, agent: &AgentGrant, thread: &Thread, at: Timestamp) -> Result<bool, Problem> {
-        let is_known = self.host.ports.ingress.logic_version(agent.tenant).await.is_ok_and(|version| version >= since::OWED_WORK);
-        Ok(is_known
-            && self.host.seats.may_read_past(agent.tenant, agent.seat, thread.conversation, Some(at)).await.map_err(port)?)
-    }
-
     /// The place and content of one message, if the agent sent it, or may read its thread or its contact.
     pub(crate) async fn open(&self, agent: &AgentGrant, thread: &Thread, n: &str) -> Result<(usize, Stored), Problem> {
         let at = thread.items.iter().position(|item| Ok(item.n) == n.parse()).ok_or_else(unknown)?;
         let Item::Mail { seat, .. } = thread.items[at].item else { return Err(unknown()) };
-        let may_read = self.may_read(agent, thread).await? || self.may_read_past(agent, thread, thread.items[at].at).await?;
+        let may_read = self.may_read(agent, thread).await?
+            || self
+                .host
+                .seats
+                .may_read_past(agent.tenant, agent.seat, thread.conversation, Some(thread.items[at].at))
+                .await
+                .map_err(port)?;
         if !may_read && seat != agent.seat {
             return Err(unknown());
         }

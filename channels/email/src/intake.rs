@@ -112,7 +112,6 @@ struct Arrival<'a> {
     /// In lower case.
     recipients: Vec<String>,
     original: Option<Original>,
-    has_parties: bool,
 }
 
 /// Why a message is not stored yet. Its sender must try again.
@@ -166,7 +165,6 @@ impl Mailbox {
         if self.holds_account_mail(raw, message) {
             return Ok(false);
         }
-        let has_parties = self.has_parties().await?;
         let results = if unreadable.is_some() {
             Default::default()
         } else {
@@ -196,7 +194,7 @@ impl Mailbox {
         let mut successors = if is_report { Vec::new() } else { thread.successors(&self.host, tenant).await? };
         let has_it = |own: &Thread| own.items.iter().filter_map(key_of).any(|own| [*key, *released_key].contains(&own));
         let is_repeat = has_it(&thread) || successors.iter().any(has_it);
-        let arrival = Arrival { incoming, envelope, results, customer, recipients, original, has_parties };
+        let arrival = Arrival { incoming, envelope, results, customer, recipients, original };
         let is_new = match successors.pop() {
             _ if is_repeat => false,
             Some(last) => {
@@ -218,7 +216,7 @@ impl Mailbox {
 
     /// Adds a message to a thread of this mailbox. Whether it was new.
     async fn append(&self, arrival: &Arrival<'_>, mut thread: Thread) -> Result<bool, Deferred> {
-        let &Arrival { incoming, envelope, results, ref customer, ref recipients, ref original, has_parties } = arrival;
+        let &Arrival { incoming, envelope, results, ref customer, ref recipients, ref original } = arrival;
         let Incoming { raw, message, unreadable, key, .. } = incoming;
         let author = self.author(message);
         let address = author.map(|who| who.address.to_lowercase());
@@ -260,10 +258,8 @@ impl Mailbox {
             None => thread.token.is_some_and(Token::is_to_others),
         };
         let origin = match self.origin(incoming, &new_text, envelope, &thread, customer) {
-            Origin::Notice if has_parties => original.as_ref().and_then(Original::origin).unwrap_or(Origin::Notice),
-            Origin::Person | Origin::Program if is_third_party && has_parties => Origin::ThirdParty,
-            // An automatic answer would go to the customer, and be about somebody else's words.
-            Origin::Person if is_third_party => Origin::Program,
+            Origin::Notice => original.as_ref().and_then(Original::origin).unwrap_or(Origin::Notice),
+            Origin::Person | Origin::Program if is_third_party => Origin::ThirdParty,
             origin => origin,
         };
         let mut request = route::request(&self.settings.route, message, author, &text, recipients);
@@ -299,7 +295,7 @@ impl Mailbox {
         };
         match outcome {
             Outcome::Done { n, .. } if is_first && origin == Origin::Person && !envelope.is_old && !results.is_forged() => {
-                if !(has_parties && self.is_acknowledged_elsewhere(conversation, *key).await) {
+                if !self.is_acknowledged_elsewhere(conversation, *key).await {
                     self.acknowledge(conversation, n, customer).await;
                 }
                 Ok(true)

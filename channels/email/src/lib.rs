@@ -63,6 +63,7 @@ mod survey;
 mod thread;
 mod token;
 mod unsubscribe;
+mod upgrade;
 mod verify;
 
 pub use message::{Attachment, Automatic, Message, Person, Unreadable};

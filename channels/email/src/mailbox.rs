@@ -20,8 +20,6 @@ use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use tidegate_channels::channel::{Host, Status};
 use tidegate_channels::provider::{Account, Health};
-use tidegate_model::internal::since;
-use tidegate_model::mail::MAIL_SINCE;
 use tidegate_model::port::PortError;
 use tidegate_model::{AccountId, ConversationId, SeatId, TenantId};
 
@@ -55,8 +53,6 @@ pub struct Mailbox {
     pub shared: Arc<Shared>,
     /// See [`State::become_reader`].
     pub readers_turn: Arc<tokio::sync::Mutex<()>>,
-    /// The highest version of the routing logic that the tenant was seen to run.
-    logic_version: AtomicU32,
 }
 
 /// What a mailbox keeps on this node over changes of its settings and of the leader.
@@ -108,7 +104,6 @@ impl Mailboxes {
             verifier: Verifier::new(settings.verify.clone()),
             shared: self.shared(&account, host),
             readers_turn: Arc::clone(&self.readers_turn),
-            logic_version: AtomicU32::new(0),
             account,
             settings,
             host: host.clone(),
@@ -262,17 +257,6 @@ impl Mailbox {
 
     pub fn count_reply(&self, result: &'static str) {
         *self.shared.memory.lock().replies.entry(result).or_default() += 1;
-    }
-
-    /// Whether routing knows third parties and bounces. Fails until every node of the cluster can read e-mail in the log.
-    pub async fn has_parties(&self) -> Result<bool, PortError> {
-        if self.logic_version.load(Ordering::Relaxed) < since::OUTCOMES {
-            self.logic_version.fetch_max(self.host.ports.ingress.logic_version(self.account.tenant).await?, Ordering::Relaxed);
-        }
-        match self.logic_version.load(Ordering::Relaxed) {
-            version if version >= MAIL_SINCE => Ok(version >= since::OUTCOMES),
-            _ => Err(PortError::Invalid { what: format!("e-mail needs routing logic version {MAIL_SINCE}; upgrade every node") }),
-        }
     }
 
     pub fn status(&self) -> Status {

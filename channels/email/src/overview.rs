@@ -1,6 +1,6 @@
 //! The desk's routes for a whole thread: its parties and messages, and merging it into another.
 
-use crate::access::{Desk, done, files, hex, not_upgraded, port, unknown};
+use crate::access::{Desk, done, files, hex, port, unknown};
 use crate::merge::THREADS_MAX;
 use crate::message::one_line;
 use crate::post::body;
@@ -105,9 +105,6 @@ pub(crate) async fn merge(State(desk): State<Desk>, Path(id): Path<String>, requ
         None => return Err(not_served()),
     };
     let (own, other) = (&desk.mailbox_of(&agent, &source).await?, &desk.mailbox_of(&agent, &target).await?);
-    if !own.has_parties().await.map_err(port)? {
-        return Err(not_upgraded());
-    }
     let customer = own.customer(&source.items).await.map_err(files)?;
     if customer.is_some() && customer != other.customer(&target.items).await.map_err(files)? {
         return Err(Problem::field("/into", "that thread has another customer"));

@@ -1,6 +1,6 @@
 //! The desk's route that sends an e-mail: a reply, a forward, or the first of a new thread.
 
-use crate::access::{Desk, done, files, hex, not_upgraded, port, unknown};
+use crate::access::{Desk, done, files, hex, port, unknown};
 use crate::compose::{self, Draft, Forwarded, Quote, TEXT_BYTES_MAX, is_address};
 use crate::html::{Document, Parser};
 use crate::mailbox::Mailbox;
@@ -219,11 +219,10 @@ struct Setting {
     signature: String,
     conversation: ConversationId,
     key: u128,
-    has_parties: bool,
 }
 
 fn compose(mut written: Written, setting: Setting, mailbox: &Mailbox) -> Result<Composed, Problem> {
-    let Setting { mut earlier, customer, signature, conversation, key, has_parties } = setting;
+    let Setting { mut earlier, customer, signature, conversation, key } = setting;
     let mut draft = written.content()?;
     written.address(&mut draft, earlier.as_ref(), mailbox)?;
     draft.signature = Some(written.signature.take().unwrap_or(signature));
@@ -232,7 +231,7 @@ fn compose(mut written: Written, setting: Setting, mailbox: &Mailbox) -> Result<
         written.add_forwarded(&mut draft, &mut earlier.message)?;
     }
     if let Some(earlier) = earlier.as_ref().filter(|_| !written.forward) {
-        let may_quote = !has_parties || recipients.iter().all(|address| earlier.includes(address) || mailbox.is_ours(address));
+        let may_quote = recipients.iter().all(|address| earlier.includes(address) || mailbox.is_ours(address));
         let detail = "a recipient was not on that message; leave the quote out, or forward it";
         require(may_quote || written.quote != Some(true), "/quote", detail)?;
         draft.quote = Quote::of(&earlier.message, &mailbox.settings).filter(|_| written.quote.unwrap_or(may_quote));
@@ -247,12 +246,12 @@ fn compose(mut written: Written, setting: Setting, mailbox: &Mailbox) -> Result<
     // A thread without a customer does not get one from a forward, or from an exchange with a third party.
     let is_aside = written.forward || earlier.as_ref().is_some_and(|own| own.is_with_others);
     let customer = named.or(customer).or_else(|| recipients.first().cloned().filter(|_| !is_aside));
-    let customer = customer.filter(|customer| has_parties && recipients.contains(customer));
+    let customer = customer.filter(|customer| recipients.contains(customer));
     let attached = draft.attachments.iter().chain(draft.pictures.iter().map(|(_, file)| file));
     let names: String = attached.map(|file| format!("\n[附件 attachment] {}", file.name)).collect();
     let Draft { subject, text, .. } = &draft;
     let shown = summary(&if draft.answers.is_some() { format!("{text}{names}") } else { format!("{subject}\n\n{text}{names}") });
-    let is_to_others = has_parties && customer.is_none();
+    let is_to_others = customer.is_none();
     let token = mailbox.signer.sign(Token { conversation, message: Token::number_of(key, is_to_others) });
     let raw = compose::write(draft, &mailbox.settings, &token, mailbox.now_s());
     if raw.len() + written.bcc.iter().map(|address| address.len() + 3).sum::<usize>() > mailbox.bytes_max() {
@@ -285,13 +284,9 @@ pub(crate) async fn send(State(desk): State<Desk>, Path(name): Path<String>, req
             return Ok(sent(thread.conversation, item.n));
         }
     }
-    let (thread, has_parties) = (successors.last().unwrap_or(&named), mailbox.has_parties().await.map_err(port)?);
-    if !has_parties && (written.forward || !written.bcc.is_empty()) {
-        return Err(not_upgraded());
-    }
+    let thread = successors.last().unwrap_or(&named);
     let (conversation, claims) = (thread.conversation, desk.claims(&agent).await?);
-    let mut setting =
-        Setting { earlier: None, customer: None, signature: mailbox.signature(seat).await, conversation, key, has_parties };
+    let mut setting = Setting { earlier: None, customer: None, signature: mailbox.signature(seat).await, conversation, key };
     let mut claim = None;
     if let Some(answers) = &written.answers {
         let own = claims.iter().find(|own| own.conversation == conversation);

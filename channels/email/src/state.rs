@@ -4,6 +4,7 @@
 //! a new account, and finds its former position by that list.
 
 use crate::server::{Failure, Step};
+use crate::upgrade::PlainToken;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use serde::{Deserialize, Serialize};
@@ -33,8 +34,8 @@ pub struct Saved {
     pub cursor: Option<Cursor>,
     /// When the folder was last read to its end, or else when fetching first began, in Unix seconds.
     pub fetched_s: Option<u64>,
-    /// As earlier releases kept `sealed_token`: in plain text, after the hash of the configured one. It is sealed when it is read.
-    refresh_token: Option<(String, String)>,
+    /// It is sealed into `sealed_token` when it is read.
+    refresh_token: Option<PlainToken>,
     /// The provider's newest refresh token, in base64. Its key depends on the configured one that it replaces.
     #[serde(skip_serializing_if = "Option::is_none")]
     sealed_token: Option<String>,
@@ -73,7 +74,7 @@ impl ChatProgress {
 pub struct Cursor {
     /// The login and the folder that it belongs to.
     pub folder: String,
-    /// The server's host, which earlier releases did not keep.
+    /// The server's host. An old note lacks it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub host: Option<String>,
     pub uid_validity: u32,
@@ -111,8 +112,7 @@ impl State {
     /// The refresh token that the provider has given in place of the configured one, or else that one.
     pub async fn refresh_token(&self, configured: &str) -> Result<String, Failure> {
         let newest = |saved: &mut Saved| {
-            let hash = blake3::hash(configured.as_bytes()).to_string();
-            if let Some((_, token)) = saved.refresh_token.take().filter(|(replaces, _)| *replaces == hash) {
+            if let Some(token) = saved.refresh_token.take().and_then(|plain| plain.in_place_of(configured)) {
                 saved.sealed_token = Some(seal(&self.secret(configured), &token));
             }
             unseal(&self.secret(configured), saved.sealed_token.as_ref()?)

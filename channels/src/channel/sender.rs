@@ -64,11 +64,10 @@ impl Host {
         let ingress = &self.ports.ingress;
         let verified = VerifiedCustomer::new(&sender.channel, &account.name, &sender.id).body();
         let address = sender.identity.as_ref().map(Identity::text);
-        let can_verify = ingress.logic_version(account.tenant).await? >= Annotation::Verified.since();
         let proof = sender.union_id.as_ref().map(|union_id| ids::identity(account.tenant, Evidence::UnionId, union_id));
         let facts = [
             address.as_ref().map(|address| InboundAct::Address { address: address.as_bytes() }),
-            can_verify.then_some(InboundAct::Annotate { kind: Annotation::Verified, body: verified.as_bytes() }),
+            Some(InboundAct::Annotate { kind: Annotation::Verified, body: verified.as_bytes() }),
             proof.map(|identity| InboundAct::Prove { identity, by: Evidence::UnionId, witness: Witness::Channel }),
         ];
         if let Some(name) = &sender.name {

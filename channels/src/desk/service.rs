@@ -14,7 +14,6 @@ use axum::routing::{get, post};
 use std::sync::Arc;
 use tidegate_http::Problem;
 use tidegate_model::input::SeatInput;
-use tidegate_model::internal::since;
 use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::port::{AgentGrant, BoxFuture, FileFacts, FileOwner, PortError, Uploader};
 use tidegate_model::{CommandId, ConversationId, Millis};
@@ -103,20 +102,16 @@ pub(super) fn command(shared: &Shared, grant: &AgentGrant, command: Command) -> 
     })
 }
 
-/// Hands over a command that came with asynchronous queues. Older nodes could not read it in the log.
+/// Hands over a command of an asynchronous queue.
 fn assignment_command(shared: &Shared, grant: &AgentGrant, id: CommandId, act: DeskAct) -> BoxFuture<Result<Outcome, PortError>> {
     let AgentGrant { tenant, seat } = *grant;
-    let (version, port) = (shared.ingress.logic_version(tenant), Arc::clone(&shared.desk_port));
+    let port = Arc::clone(&shared.desk_port);
     let invalid = |what: &str| PortError::Invalid { what: what.to_owned() };
     Box::pin(async move {
-        let version = version.await?;
-        if version < since::ASYNC_QUEUES {
-            return Err(invalid("type: this command needs every node of the cluster to be upgraded"));
-        }
         // The router lets any seat reopen any conversation, as a supervisor may.
         if let DeskAct::Take { conversation, .. } = act
             && !port.is_assignee(tenant, seat, conversation).await?
-            && !(version >= since::OWED_WORK && port.has_team_access(tenant, seat, conversation).await?)
+            && !port.has_team_access(tenant, seat, conversation).await?
         {
             return Ok(Outcome::Refused(Refusal::Unfit));
         }

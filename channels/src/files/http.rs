@@ -20,7 +20,6 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 use std::sync::Arc;
 use tidegate_http::Problem;
 use tidegate_model::file::{FILE_NAME_BYTES_MAX, clean_name};
-use tidegate_model::internal::since;
 use tidegate_model::port::{AgentGrant, Blobs, FileFacts, FileHash, FileOwner, PortError, Uploader};
 use tidegate_model::{ClaimId, ConversationId, SeatId, TenantId};
 
@@ -132,13 +131,11 @@ pub(crate) async fn desk_download(
     answer(shared, result.await)
 }
 
-/// Whether the agent may read a conversation that they do not keep. Nodes before this version cannot be asked.
+/// Whether the agent may read a conversation that they do not keep.
 async fn may_look_up(shared: &Shared, tenant: TenantId, seat: SeatId, conversation: ConversationId) -> Result<bool, Problem> {
-    let is_known = shared.ingress.logic_version(tenant).await.is_ok_and(|version| version >= since::OWED_WORK);
     let problem = |error: PortError| problem::of_port(&error);
-    Ok(is_known
-        && (shared.desk_port.has_team_access(tenant, seat, conversation).await.map_err(problem)?
-            || shared.desk_port.may_read_past(tenant, seat, conversation, None).await.map_err(problem)?))
+    Ok(shared.desk_port.has_team_access(tenant, seat, conversation).await.map_err(problem)?
+        || shared.desk_port.may_read_past(tenant, seat, conversation, None).await.map_err(problem)?)
 }
 
 fn named_conversation(raw: Option<&str>) -> Result<Option<ConversationId>, Problem> {

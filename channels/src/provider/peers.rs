@@ -168,27 +168,6 @@ impl Table {
 #[derive(Default)]
 pub struct Peers {
     table: Mutex<Table>,
-    /// The tenant's log is known to take verified ids.
-    pub(super) logs_verified: AtomicBool,
-}
-
-impl Peers {
-    /// A customer did something at `at_s`, by the provider's clock. What is older than his last word changes nothing: a repeated
-    /// callback gives no new allowance.
-    pub fn heard(&self, conversation: ConversationId, address: &str, did: Did, allowance: Allowance, at_s: u64) {
-        let mut table = self.table.lock();
-        let known = table.peers.get(&conversation).cloned();
-        let mut peer = known.unwrap_or_else(|| Peer { address: Arc::from(address), ..Peer::default() });
-        if *peer.address != *address {
-            (peer.address, peer.is_logged, peer.is_known) = (Arc::from(address), false, false);
-        }
-        peer.is_recalled |= did == Did::Spoke;
-        let grant = if did == Did::Spoke { &mut peer.spoke } else { &mut peer.came };
-        if at_s > grant.since_s {
-            *grant = Grant { since_s: at_s, until_s: at_s.saturating_add(allowance.within_s), left: allowance.messages };
-        }
-        table.insert(conversation, peer);
-    }
 
     /// Forgets the customers of conversations whose keys are destroyed. The address of one who returns is logged again.
     pub(crate) fn forget(&self, conversations: &[ConversationId]) {

@@ -407,7 +407,7 @@ async fn take(shared: &Arc<Shared>, provider: &Arc<dyn Provider>, event: Event, 
     done
 }
 
-/// Logs the id that the provider vouches for and the customer's profile, if they are due and every node can read them. Their events
+/// Logs the id that the provider vouches for and the customer's profile, if they are due. Their events
 /// follow from `cause`. False if the log did not take one.
 async fn log_details(ports: &Ports, provider: &dyn Provider, event: &Event, cause: EventId, until: Instant) -> bool {
     let account = provider.account();
@@ -415,13 +415,6 @@ async fn log_details(ports: &Ports, provider: &dyn Provider, event: &Event, caus
     let now_s = (ports.clock)();
     for (kind, step) in [(Annotation::Verified, VERIFIED_STEP), (Annotation::Profile, PROFILE_STEP)] {
         let Some(body) = peers.detail_due(event.conversation, kind, now_s) else { continue };
-        if !peers.logs_verified.load(Ordering::Relaxed) {
-            let version = timeout(IDENTITY_TIME, ports.ingress.logic_version(account.tenant)).await;
-            if !matches!(version, Ok(Ok(version)) if version >= Annotation::Verified.since()) {
-                return true;
-            }
-            peers.logs_verified.store(true, Ordering::Relaxed);
-        }
         if kind == Annotation::Profile
             && let Some(name) = Some(Profile::read(&body).name).filter(|name| !name.is_empty())
         {
@@ -436,14 +429,10 @@ async fn log_details(ports: &Ports, provider: &dyn Provider, event: &Event, caus
     true
 }
 
-/// Logs what a text stands for, if the provider has said so and every node can read it. False if the log did not take it.
+/// Logs what a text stands for, if the provider has said so. False if the log did not take it.
 async fn log_fact(ports: &Ports, provider: &dyn Provider, event: &Event, text: &str, until: Instant) -> bool {
     let Some(fact) = provider.peers().take_fact(event.conversation, event.event) else { return true };
     let account = provider.account();
-    let version = timeout(IDENTITY_TIME, ports.ingress.logic_version(account.tenant)).await;
-    if !matches!(version, Ok(Ok(version)) if version >= Annotation::Fact.since()) {
-        return true;
-    }
     let body = crate::item::to_json(&fact.about(text));
     let act = InboundAct::Annotate { kind: Annotation::Fact, body: body.as_bytes() };
     submit(ports, account, event, following(event.event, FACT_STEP), act, until).await
@@ -537,11 +526,6 @@ async fn commit(ports: &Ports, account: &Account, event: &Event, text: &str, lat
 
 /// Logs a tap as the reply to its own question, in the words of its label, so that it can answer no other.
 async fn commit_tap(ports: &Ports, account: &Account, event: &Event, tap: Tap, text: &str, until: Instant) -> bool {
-    match ports.ingress.logic_version(account.tenant).await {
-        Ok(version) if version >= Annotation::Choices.since() => {}
-        Ok(_) | Err(PortError::Unknown) => return commit(ports, account, event, text, 0, until).await,
-        Err(_) => return false,
-    }
     let labels = match choices::labels(&*ports.ingress, account.tenant, event.conversation, tap.n).await {
         Err(PortError::Busy { .. }) => return false,
         labels => labels.unwrap_or_default(),

@@ -57,10 +57,8 @@ impl Caller {
         shared.ingress.catch_up(tenant).await?;
         situation.view = node.call(tenant, conversation).await?.unwrap_or_default();
         let Some(inbox) = shared.inboxes.of(tenant, situation.view.account) else { return Ok(situation) };
-        if shared.ingress.logic_version(tenant).await? >= Annotation::Video.since() {
-            situation.ice.clone_from(&inbox.video);
-            situation.session = self.last_session(shared, situation.view.n).await?;
-        }
+        situation.ice.clone_from(&inbox.video);
+        situation.session = self.last_session(shared, situation.view.n).await?;
         if let Some(owner) = situation.view.owner() {
             situation.is_agent_busy = shared.desk_port.status(tenant, owner.seat).await?.is_in_call;
         }

@@ -14,7 +14,7 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode};
 use std::sync::Arc;
 use tidegate_http::Problem;
-use tidegate_model::annotation::{ANNOTATIONS_SINCE, Annotation, Profile};
+use tidegate_model::annotation::{Annotation, Profile};
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::port::CustomerGrant;
 
@@ -34,9 +34,6 @@ pub(crate) async fn profile(State(web): State<Arc<WebService>>, headers: HeaderM
     }
     web.sign_ins.check(shared, &grant).await?;
     let CustomerGrant { tenant, account, conversation, customer } = grant;
-    if shared.ingress.logic_version(tenant).await.map_err(|error| problem::of_port(&error))? < ANNOTATIONS_SINCE {
-        return Err(Problem::of("contradictory", "profiles need every node of the cluster to be upgraded"));
-    }
     if !profile.email.is_empty() && web.mails_replies(tenant, account) {
         let note = ChatNote::Reachable { account: account.0, customer: customer.0, language };
         note.log(&*shared.ingress, &grant, id.as_bytes()).await.map_err(|error| problem::of_port(&error))?;

@@ -22,7 +22,6 @@ use std::time::Duration;
 use tidegate_http::Problem;
 use tidegate_model::hours::Closure;
 use tidegate_model::input::InboundAct;
-use tidegate_model::internal::since;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{BoxFuture, CustomerGrant, FileFacts, FileOwner, Ingress, PortError, Uploader};
 use tidegate_model::{AccountId, Millis, QueueName, TenantId, Timestamp};
@@ -261,14 +260,14 @@ pub(super) fn accept(shared: &Shared, grant: &CustomerGrant, submission: Submiss
     {
         return Box::pin(std::future::ready(Err(PortError::Busy { retry_after })));
     }
-    if matches!(submission.act, CustomerAct::Reply { .. }) {
-        return Box::pin(accept_reply(Arc::clone(&shared.ingress), grant.clone(), submission));
-    }
-    if submission.act == CustomerAct::Leave {
-        return Box::pin(end_chat(Arc::clone(&shared.ingress), grant.clone(), submission));
-    }
     let CustomerAct::File { file } = &submission.act else {
-        return shared.ingress.accept(grant.tenant, submission.inbound(grant, &FileFacts::default()));
+        let no_file = FileFacts::default();
+        let mut inbound = submission.inbound(grant, &no_file);
+        // Unlike a caller, a visitor can still be answered after they have left.
+        if submission.act == CustomerAct::Leave {
+            inbound.act = InboundAct::EndChat;
+        }
+        return shared.ingress.accept(grant.tenant, inbound);
     };
     let owner = FileOwner { tenant: grant.tenant, conversation: grant.conversation, by: Uploader::Customer };
     let (blobs, ingress, grant, file) = (shared.config.blobs.clone(), Arc::clone(&shared.ingress), grant.clone(), file.clone());
@@ -277,28 +276,4 @@ pub(super) fn accept(shared: &Shared, grant: &CustomerGrant, submission: Submiss
         let accepted = ingress.accept(grant.tenant, submission.inbound(&grant, &facts));
         accepted.await
     })
-}
-
-/// A visitor can still be answered after they have left. Until every node knows that, they leave as a caller does.
-async fn end_chat(ingress: Arc<dyn Ingress>, grant: CustomerGrant, submission: Submission) -> Result<Outcome, PortError> {
-    let no_file = FileFacts::default();
-    let mut inbound = submission.inbound(&grant, &no_file);
-    match ingress.logic_version(grant.tenant).await {
-        Ok(version) if version >= since::OWED_WORK => inbound.act = InboundAct::EndChat,
-        Ok(_) | Err(PortError::Unknown) => {}
-        Err(error) => return Err(error),
-    }
-    ingress.accept(grant.tenant, inbound).await
-}
-
-/// Until every node can read a reply, it is logged as an ordinary message.
-async fn accept_reply(ingress: Arc<dyn Ingress>, grant: CustomerGrant, submission: Submission) -> Result<Outcome, PortError> {
-    let (version, no_file) = (ingress.logic_version(grant.tenant).await?, FileFacts::default());
-    let mut inbound = submission.inbound(&grant, &no_file);
-    if let InboundAct::Reply { body, .. } = inbound.act
-        && version < since::AI_STEPS
-    {
-        inbound.act = InboundAct::Message { body };
-    }
-    ingress.accept(grant.tenant, inbound).await
 }

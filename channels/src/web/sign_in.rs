@@ -235,10 +235,7 @@ impl SignIns {
             if summary.is_open && summary.subject(inbox) == Some(subject) {
                 return Ok(Choice::Own(anonymous));
             }
-            if summary.is_open
-                && summary.has_owner() == Ok(false)
-                && shared.ingress.logic_version(tenant).await? >= Annotation::SignIn.since()
-            {
+            if summary.is_open && summary.has_owner() == Ok(false) {
                 return Ok(Choice::Anonymous(anonymous));
             }
         }
@@ -258,7 +255,7 @@ impl SignIns {
         let (CustomerGrant { tenant, account, conversation, customer }, ingress) = (grant.clone(), &*shared.ingress);
         let n = self.summary(ingress, tenant, conversation).await?.verified_n;
         let is_logged = n > 0 && verified_customer(&ingress.transcript(tenant, conversation, n - 1, 1).await?).is_some();
-        if is_logged || ingress.logic_version(tenant).await? < Annotation::Verified.since() {
+        if is_logged {
             return Ok(());
         }
         let (body, now_s) = (VerifiedCustomer::web(&inbox.name, subject).body(), (shared.config.clock)());

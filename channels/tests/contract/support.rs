@@ -9,10 +9,8 @@ use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_model::annotation::Annotation;
-use tidegate_model::call::{CALLS_SINCE, CallEvent, CallView};
+use tidegate_model::call::{CallEvent, CallView};
 use tidegate_model::input::{FirstOwner, Inbound, InboundAct, SeatAct, SeatInput};
-use tidegate_model::mail::MAIL_SINCE;
 use tidegate_model::output::{Item, Outcome, Presence, Refusal, Rescind, SeatNotice};
 use tidegate_model::port::{
     BoxFuture, Catalogue, Egress, FileFacts, Ingress, OfferContext, OpenClaim, OpenOffer, PortError, SeatPort, SeatSink,
@@ -134,7 +132,7 @@ impl Reference {
         self.state.lock().refuses_admission = refuses;
     }
 
-    /// Runs a version that takes verified ids, choices and replies to them.
+    /// Logs annotations from now on. Until then they are dropped, so that a test sees only what its customers did.
     pub fn take_annotations(&self) {
         self.state.lock().takes_annotations = true;
     }
@@ -419,11 +417,11 @@ impl State {
                 let n = self.item(id, Item::FromCustomer, body);
                 Outcome::Done { contact: self.conversations[&id].contact, n }
             }
-            InboundAct::Reply { to, body } if self.takes_annotations => {
+            InboundAct::Reply { to, body } => {
                 self.item(id, Item::InReplyTo { n: to }, b"");
                 Outcome::Done { contact: ContactId::NONE, n: self.item(id, Item::FromCustomer, body) }
             }
-            InboundAct::Annotate { kind, body } if self.takes_annotations => {
+            InboundAct::Annotate { kind, body } => {
                 Outcome::Done { contact: ContactId::NONE, n: self.item(id, Item::Annotated { kind }, body) }
             }
             InboundAct::Mail { mail, .. } => {
@@ -457,7 +455,7 @@ impl State {
                 let n = self.item(id, Item::FileFromCustomer, &body);
                 Outcome::Done { contact: self.conversations[&id].contact, n }
             }
-            InboundAct::Leave if self.owner(id) != Owner::None => {
+            InboundAct::Leave | InboundAct::EndChat if self.owner(id) != Owner::None => {
                 let exit = match self.owner(id) {
                     Owner::Bot => Exit::AbandonedWithBot,
                     Owner::Served(..) => Exit::CustomerLeft,
@@ -600,6 +598,13 @@ impl State {
         Outcome::Done { contact, n }
     }
 
+    fn take(&mut self, inbound: &Inbound<'_>) -> Result<Outcome, PortError> {
+        if !self.takes_annotations && matches!(inbound.act, InboundAct::Annotate { .. }) {
+            return Ok(Outcome::Done { contact: ContactId::NONE, n: 0 });
+        }
+        self.take_busy().map(|()| self.inbound(inbound))
+    }
+
     fn take_busy(&mut self) -> Result<(), PortError> {
         if self.busy == 0 {
             return Ok(());
@@ -615,31 +620,19 @@ impl Ingress for Reference {
             return Box::pin(async { Err(PortError::Unknown) });
         }
         // Taken at once, in the order of the calls; the answer waits for the thaw.
-        let result = {
-            let mut state = self.state.lock();
-            state.take_busy().map(|()| state.inbound(&inbound))
-        };
+        let result = self.state.lock().take(&inbound);
         self.after_thaw(result)
     }
 
     /// Durable at once, whoever decides when.
     fn commit(&self, tenant: TenantId, inbound: Inbound<'_>) -> BoxFuture<Result<(), PortError>> {
-        let mut state = self.state.lock();
-        let result = if tenant == TENANT { state.take_busy() } else { Err(PortError::Unknown) };
-        if result.is_ok() {
-            // What was decided is nobody's answer.
-            let _decided = state.inbound(&inbound);
-        }
+        // What was decided is nobody's answer.
+        let result = if tenant == TENANT { self.state.lock().take(&inbound).map(drop) } else { Err(PortError::Unknown) };
         Box::pin(async move { result })
     }
 
     fn admit(&self, _: TenantId, _: AccountId, _: ConversationId) -> Result<(), Millis> {
         if self.state.lock().refuses_admission { Err(Millis(2_000)) } else { Ok(()) }
-    }
-
-    fn logic_version(&self, _: TenantId) -> BoxFuture<Result<u32, PortError>> {
-        let version = if self.state.lock().takes_annotations { Annotation::Choices.since() } else { MAIL_SINCE.max(CALLS_SINCE) };
-        Box::pin(async move { Ok(version) })
     }
 
     fn transcript(

@@ -20,7 +20,7 @@ use tidegate_channels::channel::{Host, Status};
 use tidegate_channels::provider::health::Operation;
 use tidegate_channels::provider::{Account, Health};
 use tidegate_media::Port;
-use tidegate_model::call::{CALLS_SINCE, CallAgent};
+use tidegate_model::call::CallAgent;
 use tidegate_model::port::PortError;
 use tidegate_model::{AccountId, SeatId, TenantId};
 
@@ -74,7 +74,6 @@ pub(crate) struct Line {
     dialogs: Arc<Mutex<BTreeMap<(String, String), SavedDialog>>>,
     refusals: Arc<Refusals>,
     counts: Arc<Mutex<BTreeMap<&'static str, u64>>>,
-    is_supported: AtomicBool,
     /// Campaigns' calls and callbacks in a row that the carrier gave up on without ringing.
     unrung: AtomicU64,
 }
@@ -176,7 +175,6 @@ impl Line {
                 |old| Arc::clone(&old.refusals),
             ),
             dialogs: old.map(|old| Arc::clone(&old.dialogs)).unwrap_or_default(),
-            is_supported: AtomicBool::new(false),
             unrung: AtomicU64::new(0),
             account,
             config,
@@ -314,15 +312,6 @@ impl Line {
         status.peers.extend(trunks.filter_map(|(at, trunk)| Some(("trunk", trunk.name.clone(), self.is_trunk_up(at)?))));
         status.peers.extend(self.config.phone_logins.iter().map(|(name, (seat, _))| ("phone", name.clone(), is_registered(*seat))));
         status
-    }
-
-    /// False until every node of the cluster can read calls in the log.
-    pub(crate) async fn is_supported(&self, host: &Host) -> bool {
-        if !self.is_supported.load(Ordering::Relaxed) {
-            let version = host.ports.ingress.logic_version(self.account.tenant).await;
-            self.is_supported.store(version.is_ok_and(|version| version >= CALLS_SINCE), Ordering::Relaxed);
-        }
-        self.is_supported.load(Ordering::Relaxed)
     }
 }
 

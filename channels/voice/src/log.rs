@@ -82,20 +82,9 @@ impl Log {
         self.inbound(InboundAct::Call(Call::new(event, self.holder, seat, text.as_bytes()))).await
     }
 
-    /// Ends the contact of a call that the node has cut. Until every node is upgraded, it can only end as if its caller had left.
+    /// Ends the contact of a call that the node has cut.
     pub async fn fail(&self) -> Result<(), PortError> {
-        let version = insist(|| self.host.ports.ingress.logic_version(self.tenant)).await?;
-        self.inbound(if version >= since::FAILED_CALLS { InboundAct::Fail } else { InboundAct::Leave }).await.map(drop)
-    }
-
-    /// False until every node can read outside legs and call records in the log.
-    pub(crate) async fn takes_call_details(&self) -> Result<bool, PortError> {
-        self.takes(since::CALL_DETAILS).await
-    }
-
-    /// Whether every node has this version of the deciding code.
-    pub(crate) async fn takes(&self, version: u32) -> Result<bool, PortError> {
-        Ok(insist(|| self.host.ports.ingress.logic_version(self.tenant)).await? >= version)
+        self.inbound(InboundAct::Fail).await.map(drop)
     }
 
     /// Whether the customer was erased since the call began. What is logged after that gets a new key, and can be read.
@@ -110,11 +99,8 @@ impl Log {
         if is_erased {
             (record.from, record.to, record.call_id) = (None, None, None);
         }
-        if self.takes_call_details().await? {
-            let body = serde_json::to_vec(&record).unwrap_or_default();
-            self.inbound(InboundAct::Annotate { kind: Annotation::CallRecord, body: &body }).await?;
-        }
-        Ok(())
+        let body = serde_json::to_vec(&record).unwrap_or_default();
+        self.inbound(InboundAct::Annotate { kind: Annotation::CallRecord, body: &body }).await.map(drop)
     }
 
     pub(crate) async fn attempt(&self, act: AttemptAct) -> Result<Outcome, PortError> {
@@ -144,12 +130,9 @@ impl Log {
         self.campaigns(|records| records.answers(self.tenant, self.conversation, answers.clone())).await
     }
 
-    /// Whether the do-not-call list has a number, however it was dialled. There is no list until every node is upgraded.
+    /// Whether the do-not-call list has a number, however it was dialled.
     pub(crate) async fn is_listed(&self, line: &Line, number: &str) -> Result<bool, PortError> {
-        if number.len() <= SHORT_NUMBER_DIGITS_MAX
-            || self.node.campaigns().is_none()
-            || insist(|| self.host.ports.ingress.logic_version(self.tenant)).await? < since::CAMPAIGNS
-        {
+        if number.len() <= SHORT_NUMBER_DIGITS_MAX || self.node.campaigns().is_none() {
             return Ok(false);
         }
         let guess = || format!("+{}", number.strip_prefix("00").unwrap_or(number).trim_start_matches('+'));

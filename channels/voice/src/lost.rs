@@ -86,7 +86,7 @@ impl Saver {
 impl Draft {
     async fn write(&self, log: &Log) -> Option<FileHash> {
         let bytes = serde_json::to_vec(self).ok()?;
-        if log.takes_call_details().await.ok()? { recording::write_draft(log, bytes).await.ok() } else { None }
+        recording::write_draft(log, bytes).await.ok()
     }
 
     /// The newest draft of the call with these items; an empty one if none can be read.

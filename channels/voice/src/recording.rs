@@ -17,7 +17,6 @@ use tidegate_media::{Clip, RATE, Room, wav};
 use tidegate_model::call::{CallEvent, CallView};
 use tidegate_model::file::{Blobs, FileFacts, FileHash};
 use tidegate_model::input::{ContactRequest, FirstOwner, InboundAct};
-use tidegate_model::internal::since;
 use tidegate_model::output::Item;
 use tidegate_model::port::{BlobError, FileOwner, PortError, TranscriptItem, Uploader};
 use tidegate_model::{ConversationId, SeatId, TenantId};
@@ -160,7 +159,7 @@ impl Part {
     /// What cannot be saved now is in the next draft.
     async fn save_draft(&mut self) {
         let Log { host, tenant, .. } = &self.log;
-        if self.drafted_bytes == self.audio.len() || !has_drafts(host, *tenant).await {
+        if self.drafted_bytes == self.audio.len() {
             return;
         }
         let (offset, audio) = (self.offset + self.drafted_bytes as u64, self.audio[self.drafted_bytes..].to_vec());
@@ -234,26 +233,15 @@ fn not_stored(error: &BlobError) -> String {
     }
 }
 
-/// Notes in the transcript that audio is missing. Until every node is upgraded, only the line's health says so.
+/// Notes in the transcript that audio is missing.
 async fn mark_lost(log: &Log) {
-    let marked = async {
-        if log.takes(CallEvent::RecordingLost.since()).await? {
-            log.event(CallEvent::RecordingLost, SeatId::NONE, "").await?;
-        }
-        Ok::<_, PortError>(())
-    };
-    if let Err(error) = marked.await {
+    if let Err(error) = log.event(CallEvent::RecordingLost, SeatId::NONE, "").await {
         tracing::warn!(tenant = %log.tenant, ?error, "a lost recording could not be marked");
     }
 }
 
 fn blobs(host: &Host) -> Result<&dyn Blobs, BlobError> {
     host.ports.blobs.as_deref().ok_or(BlobError::Unknown)
-}
-
-/// Older nodes cannot replicate drafts.
-async fn has_drafts(host: &Host, tenant: TenantId) -> bool {
-    host.ports.ingress.logic_version(tenant).await.is_ok_and(|version| version >= since::CALL_DETAILS)
 }
 
 pub(crate) async fn write_draft(log: &Log, draft: Vec<u8>) -> Result<FileHash, BlobError> {
@@ -266,7 +254,7 @@ pub(crate) async fn draft_files(
     tenant: TenantId,
     conversation: ConversationId,
 ) -> Result<(Vec<FileHash>, Vec<Vec<u8>>), BlobError> {
-    let hashes = if has_drafts(host, tenant).await { blobs(host)?.drafts(tenant, conversation).await? } else { Vec::new() };
+    let hashes = blobs(host)?.drafts(tenant, conversation).await?;
     let mut drafts = Vec::new();
     for hash in &hashes {
         match whole(blobs(host)?, tenant, *hash, u64::MAX).await {

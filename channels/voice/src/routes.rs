@@ -198,7 +198,7 @@ fn take_invite(line: &Line, seat: SeatId, number: &str, invite: sip::Invite) -> 
 
 /// Only a signed-in agent can have a contact, and one who dials on a phone may have no desk open.
 async fn sign_in(log: &Log, seat: SeatId) -> Result<(), PortError> {
-    if log.host.seats.snapshot(log.tenant, seat).await?.presence == Presence::SignedOut && log.takes_call_details().await? {
+    if log.host.seats.snapshot(log.tenant, seat).await?.presence == Presence::SignedOut {
         log.command(seat, SeatAct::SignInWithoutDesk).await?;
     }
     Ok(())

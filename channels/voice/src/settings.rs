@@ -453,7 +453,7 @@ pub struct Bot {
     pub token_file: Option<PathBuf>,
 }
 
-/// Keeps a key out of the stored settings of lines that do not use it, which older nodes can then read.
+/// Keeps a key out of the stored settings of lines that do not use it.
 pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }

@@ -185,9 +185,6 @@ async fn ring(exchange: &Arc<Exchange>, key @ (tenant, conversation): Key) {
 
 /// Ends a callback that cannot or need not be dialled, which frees its agent.
 pub(crate) async fn cancel(log: &Log, view: &CallView, reason: ReasonName) -> Result<(), PortError> {
-    if !log.takes_call_details().await? {
-        return Ok(());
-    }
     let outcome = match view.owner() {
         Some(agent) => {
             log.command(agent.seat, SeatAct::Close { claim: agent.offer.claim(), exit: Closing::Cancelled(reason) }).await
@@ -311,7 +308,7 @@ pub fn voicemail_request(line: &Line) -> ContactRequest {
 async fn call_back(exchange: &Arc<Exchange>, line: &Arc<Line>, log: &Log, view: &CallView) -> Result<(), PortError> {
     let Some(agent) = view.owner().filter(|agent| !agent.is_ai) else { return Ok(()) };
     let (number, items) = last_call(log).await?;
-    if items.first().is_some_and(TranscriptItem::is_erased) && log.takes_call_details().await? {
+    if items.first().is_some_and(TranscriptItem::is_erased) {
         return cancel(log, view, ERASED).await;
     }
     // Once for each assignment. An agent whose call was cut decides whether to dial again.

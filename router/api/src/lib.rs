@@ -21,7 +21,6 @@ pub mod internal {
     pub use crate::http::mounted::mount;
     pub use crate::http::removals::{FeatureRecords, attach_feature_records, note_removal, repeat_removals};
     pub use crate::http::workplace::tool_and_form;
-    pub use tidegate_diagnostics::internal::explanation_with_levels;
     pub use tidegate_people::internal::{Identity, Removal, announce};
     pub use tidegate_people::internal::{Lifecycle, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
     pub use tidegate_people::internal::{Mail, Mailbox, Mailer};

@@ -197,8 +197,6 @@ pub enum Conflict {
 /// Why an agent was not enabled, disabled or removed.
 #[derive(Debug)]
 pub enum SeatError {
-    /// The cluster still runs an earlier version of the routing logic.
-    OldVersion,
     /// The agent is not on the roster, or another one has the seat by now.
     UnknownAgent,
     /// The log did not take the change.

@@ -11,7 +11,6 @@ use std::sync::Arc;
 use tidegate_core::Tenant;
 use tidegate_feature::internal::kinds;
 use tidegate_model::TenantId;
-use tidegate_model::internal::since;
 use tidegate_model::port::PortError;
 use tidegate_node::node::Cells;
 use tidegate_store::documents::{Document, Documents};
@@ -128,11 +127,6 @@ impl Administration {
     /// A tenant's deletion, once it was asked for.
     pub fn deletion(&self, tenant: TenantId) -> Option<Deletion> {
         deletion_of(self.documents().ok()?, tenant)
-    }
-
-    /// Whether every node knows suspensions and deletions. A node of an older release would go on serving the tenant.
-    pub async fn supports_lifecycle(&self, tenant: TenantId) -> Result<bool, Error> {
-        Ok(self.node(tenant).query(tenant, Tenant::version).await? >= since::DELETION)
     }
 
     /// Suspends or resumes a tenant, on every node that answers.

@@ -94,9 +94,9 @@ pub struct PendingRemoval {
 }
 
 impl Administration {
-    /// Stores a removal that is complete. Before the record store there is no place for it.
+    /// Stores a removal that is complete.
     pub async fn note_removal(&self, tenant: TenantId, removal: &Removal) {
-        let Some(store) = self.store().ok().filter(|store| store.records.records().is_some()) else { return };
+        let Ok(store) = self.store() else { return };
         let write = async {
             let mut key = [0; 16];
             getrandom::fill(&mut key).map_err(io::Error::other)?;

@@ -23,7 +23,7 @@ impl Administration {
 
     /// Stores a response for so long. False if that cannot be done now.
     pub async fn store_response(&self, tenant: Option<TenantId>, request: &[u8; 32], response: &str, kept_for: Duration) -> bool {
-        let Some(store) = self.store().ok().filter(|store| store.records.records().is_some()) else { return false };
+        let Ok(store) = self.store() else { return false };
         let is_gone = |tenant| matches!(lifecycle_of(&store.documents, tenant), Lifecycle::Deleting | Lifecycle::Deleted);
         if tenant.is_some_and(|tenant| is_gone(tenant) || self.check_keeps_documents_of(tenant).is_err()) {
             return false;
@@ -37,7 +37,7 @@ impl Administration {
 
     /// Leaves no earlier version of a changed record in any node's files. If that fails, a later write does it.
     pub async fn scrub_records(&self) {
-        if let Some(store) = self.store().ok().filter(|store| store.records.records().is_some())
+        if let Ok(store) = self.store()
             && let Err(error) = store.records.commit(TenantId(0), vec![Step::Scrub]).await
         {
             tracing::warn!(%error, "earlier versions of erased records stay on the disk until a later write");

@@ -5,7 +5,7 @@
 
 use crate::administration::{Administration, AgentKey};
 use crate::error::{Error, SeatError};
-use tidegate_core::tenant::{ACCESS_SINCE, AccessChange, SeatAccess};
+use tidegate_core::tenant::{AccessChange, SeatAccess};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::{SeatId, TenantId};
@@ -19,9 +19,6 @@ impl Administration {
         removals: u32,
         change: AccessChange,
     ) -> Result<(), SeatError> {
-        if self.node(tenant).query(tenant, |machine| machine.version()).await.map_err(SeatError::Port)? < ACCESS_SINCE {
-            return Err(SeatError::OldVersion);
-        }
         let log = async |change: AccessChange| {
             let payload = change.payload(removals);
             let submitted = self.node(tenant).submit(tenant, &Input::Admin(Admin::Agent { seat, profile: &payload }));

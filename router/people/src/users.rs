@@ -58,7 +58,7 @@ pub struct User {
     /// The seats of a user of all tenants, each with its tenant before it and its count of removals after it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) seats: Vec<(u32, u64, u32)>,
-    /// Tells them from an earlier user with the same login. None for a user from before release 0.4.
+    /// Tells them from an earlier user with the same login. An old record lacks it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) created_ms: Option<u64>,
 }

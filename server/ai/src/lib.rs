@@ -24,6 +24,7 @@ mod seats;
 mod services;
 mod start_form;
 mod trust;
+mod upgrade;
 mod verdicts;
 mod voice_messages;
 

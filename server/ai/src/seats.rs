@@ -14,9 +14,7 @@ use std::time::Duration;
 use tidegate_ai::internal::{ClassRules, Hooks, Note, Services, hand_over_all};
 use tidegate_ai::rim::{give_back, serve};
 use tidegate_ai::{AiAgent, AiError, Ports};
-use tidegate_core::tenant::NAMES_SINCE;
 use tidegate_model::input::{Admin, Input};
-use tidegate_model::internal::since;
 use tidegate_model::name::symbol;
 use tidegate_model::port::{BoxFuture, Ingress as _, PortError};
 use tidegate_model::{AccountId, ClassName, QueueName, SeatId, TenantId};
@@ -77,14 +75,7 @@ impl Hooks for SeatHooks {
             let policy = machine.base_policy()?;
             let class = policy.classes.iter().find(|class| ClassName::of(&class.name) == name);
             let idle_limit = Some(class.and_then(|class| class.idle_close_after).unwrap_or(policy.idle_close_after));
-            Some(ClassRules {
-                idle_limit,
-                is_people_only: class.is_some_and(|class| class.people_only),
-                logs_steps: machine.version() >= since::AI_STEPS,
-                logs_turns: machine.version() >= since::AI_TURNS,
-                promises_with_transfer: machine.version() >= since::HAND_OVER_PROMISES,
-                is_chinese,
-            })
+            Some(ClassRules { idle_limit, is_people_only: class.is_some_and(|class| class.people_only), is_chinese })
         });
         Box::pin(async move { rules.await.ok().flatten().unwrap_or_default() })
     }
@@ -96,7 +87,7 @@ impl Hooks for SeatHooks {
     fn keep_name(&self, text: String) -> BoxFuture<()> {
         let (node, tenant, symbol) = (self.cells.of(self.tenant).clone(), self.tenant, symbol(&text));
         Box::pin(async move {
-            let is_new = node.query(tenant, move |machine| machine.version() >= NAMES_SINCE && !machine.is_recent_name(symbol));
+            let is_new = node.query(tenant, move |machine| !machine.is_recent_name(symbol));
             if is_new.await == Ok(true) {
                 let _tried_again_next_time = node.submit(tenant, &Input::Admin(Admin::Names { names: text.as_bytes() })).await;
             }

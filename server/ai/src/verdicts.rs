@@ -33,7 +33,7 @@ const READY_POLL: std::time::Duration = std::time::Duration::from_millis(500);
 pub struct Verdicts {
     data_dir: PathBuf,
     /// Of all cells. A node without any stores its messages unencrypted too.
-    keys: Vec<Keys>,
+    pub(crate) keys: Vec<Keys>,
     writing: Mutex<()>,
     room: Arc<Semaphore>,
 }
@@ -45,14 +45,14 @@ pub struct VerdictsFeature {
 }
 
 #[derive(Serialize, Deserialize)]
-struct Line {
+pub(crate) struct Line {
     /// In seconds since the Unix epoch.
     at: u64,
     tenant: u32,
     seat: u64,
     conversation: String,
     n: u32,
-    /// Unencrypted, as releases up to 0.3 stored it.
+    /// Empty once it is encrypted.
     draft: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     encrypted_draft: Option<String>,
@@ -142,18 +142,6 @@ impl Verdicts {
         Ok(file.write_all(format!("{separator}{}\n", serde_json::to_string(&line)?).as_bytes())?)
     }
 
-    /// Encrypts the drafts that earlier releases stored, and removes those whose key is gone.
-    pub fn encrypt_old_drafts(&self) -> anyhow::Result<()> {
-        let mut result = Ok(());
-        self.retain(&mut |line| {
-            if let Err(error) = line.encrypt(&self.keys) {
-                result = Err(error);
-            }
-            true
-        })?;
-        result
-    }
-
     /// A draft expires like a message, and its verdict like a contact's record.
     fn expire(&self, history: &History) -> anyhow::Result<()> {
         self.retain(&mut |line| {
@@ -168,7 +156,7 @@ impl Verdicts {
     }
 
     /// Lets `keeps` change or remove each line. A damaged line goes too, since nothing else could erase what it holds.
-    fn retain(&self, keeps: &mut dyn FnMut(&mut Line) -> bool) -> anyhow::Result<()> {
+    pub(crate) fn retain(&self, keeps: &mut dyn FnMut(&mut Line) -> bool) -> anyhow::Result<()> {
         let _writing = self.writing.lock();
         for path in files(&self.data_dir) {
             let before = read(&path)?;
@@ -230,7 +218,7 @@ impl Line {
         self.at.saturating_mul(1_000).saturating_add(999)
     }
 
-    fn encrypt(&mut self, all_keys: &[Keys]) -> anyhow::Result<()> {
+    pub(crate) fn encrypt(&mut self, all_keys: &[Keys]) -> anyhow::Result<()> {
         if self.draft.is_empty() || all_keys.is_empty() {
             return Ok(());
         }
@@ -269,7 +257,7 @@ fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
     }
 }
 
-/// With their numbers. Release 0.3 overwrote a deleted tenant's lines with spaces.
+/// With their numbers. An old file may have lines of spaces.
 fn lines(bytes: &[u8]) -> impl Iterator<Item = (usize, &[u8])> {
     (1..).zip(bytes.split(|byte| *byte == b'\n')).filter(|(_, line)| !line.trim_ascii().is_empty())
 }

@@ -89,9 +89,6 @@ impl Behaviour for Transcriber {
         let tenant = step.tenant();
         let Some(file) = item.file().filter(is_voice_message) else { return Ok(()) };
         let Some(service) = self.messages.services.read().get(&tenant).cloned() else { return Ok(()) };
-        if self.node.query(tenant, |machine| machine.version()).await? < kind.since() {
-            return Ok(());
-        }
         let _permit = service.permits.try_acquire().map_err(|_| "the speech service is busy with other voice messages")?;
         let heard = match whole(&*self.blobs, tenant, file.hash, FILE_BYTES_MAX).await {
             Ok(audio) => timeout(TRANSCRIBE_WITHIN, (service.transcribe)(file.media_type, audio))

@@ -1,13 +1,13 @@
 //! A tenant's do-not-call [`List`]. It holds keyed hashes and no address, so that an entry can outlive its customer's erasure.
 //!
-//! Each entry is a row of the record store, and is read when it is asked for. Until a cluster has that, the list is in memory.
+//! Each entry is a row of the record store, and is read when it is asked for.
 
 use super::error::{Error, Result, text};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use tidegate_feature::internal::{inflate, kinds};
+use tidegate_feature::internal::kinds;
 use tidegate_model::TenantId;
 use tidegate_router::documents::Documents;
 use tidegate_router::internal::records::{Row, WithRecords as _};
@@ -15,10 +15,10 @@ use utoipa::ToSchema;
 
 /// Customers' own opt-outs are taken beyond it.
 pub(crate) const ENTRIES_MAX: usize = 10_000_000;
-/// The most in memory: in one import, and in a whole list before the record store.
+/// The most that one import holds in memory.
 pub(crate) const HELD_MAX: usize = 1_000_000;
 const KIND: u8 = kinds::DO_NOT_CALL.number;
-/// It is part of the stored form.
+/// Of opt-ins. It is part of the stored form.
 const BUCKETS: u64 = 128;
 /// A bucket forgets its oldest opt-in beyond this.
 const OPT_INS_MAX: usize = 1_024;
@@ -56,66 +56,47 @@ impl Scope {
 }
 
 /// A source, and the time at which the address was added.
-type Entry = (Source, u64);
-
-/// One stored record before the record store: the entry of each hash.
-pub(crate) type Bucket = BTreeMap<u64, Entry>;
+pub(crate) type Entry = (Source, u64);
 
 /// A tenant's entries in the record store.
 #[derive(Clone)]
 pub(crate) struct StoredEntries {
     documents: Arc<Documents>,
     tenant: TenantId,
-    /// What the change under way has added and removed, and by how many entries the list has grown in it.
-    changes: BTreeMap<u64, Option<Entry>>,
-    growth: isize,
 }
 
 impl StoredEntries {
     pub(crate) fn new(documents: Arc<Documents>, tenant: TenantId) -> Self {
-        Self { documents, tenant, changes: BTreeMap::new(), growth: 0 }
+        Self { documents, tenant }
     }
 
     fn get(&self, hash: u64) -> Result<Option<Entry>> {
-        if let Some(changed) = self.changes.get(&hash) {
-            return Ok(*changed);
-        }
         let records = self.documents.ordered().records().ok_or_else(|| Error::internal("the record store is missing"))?;
         let row = records.get(self.tenant, KIND, &hash.to_be_bytes()).map_err(Error::internal)?;
         row.and_then(|row| row.body).map(|body| serde_json::from_slice(&body).map_err(Error::internal)).transpose()
     }
 
     fn len(&self) -> usize {
-        let stored = self.documents.ordered().records().map_or(0, |records| records.count(self.tenant, KIND));
-        (stored as usize).saturating_add_signed(self.growth)
+        self.documents.ordered().records().map_or(0, |records| records.count(self.tenant, KIND)) as usize
     }
 }
 
-fn row_of(hash: u64, entry: Option<Entry>) -> serde_json::Result<Row> {
+pub(crate) fn row_of(hash: u64, entry: Option<Entry>) -> serde_json::Result<Row> {
     Ok(Row::new(KIND, hash.to_be_bytes(), entry.as_ref().map(serde_json::to_vec).transpose()?))
-}
-
-/// Turns the buckets among a tenant's imported records of campaigns into a row for each entry. One that is damaged stays.
-pub fn split_do_not_call(rows: Vec<Row>) -> Vec<Row> {
-    let entries = |row: &Row| {
-        let bucket: Bucket =
-            serde_json::from_slice(&inflate(row.body.as_ref().filter(|_| row.key.starts_with(b"list/"))?).ok()?).ok()?;
-        bucket.into_iter().map(|(hash, entry)| row_of(hash, Some(entry)).ok()).collect::<Option<Vec<Row>>>()
-    };
-    rows.into_iter().flat_map(|row| entries(&row).unwrap_or_else(|| vec![row])).collect()
 }
 
 #[derive(Clone, Default)]
 pub(crate) struct List {
     /// The tenant's own, and random.
     pub(crate) key: [u8; 32],
-    pub(crate) buckets: BTreeMap<u32, Arc<Bucket>>,
     /// The hashes of the opt-ins that have been seen, oldest first.
     pub(crate) opt_ins: BTreeMap<u32, Arc<Vec<u64>>>,
-    /// In place of the buckets.
-    pub(crate) stored: Option<StoredEntries>,
-    /// Of the buckets.
-    len: usize,
+    /// None in the default list, which belongs to no tenant.
+    stored: Option<StoredEntries>,
+    /// What the change under way has added and removed.
+    changes: BTreeMap<u64, Option<Entry>>,
+    /// By how many entries the list has grown in that change.
+    growth: isize,
 }
 
 pub(crate) fn full(most: usize) -> Error {
@@ -126,8 +107,8 @@ pub(crate) fn full(most: usize) -> Error {
 }
 
 impl List {
-    pub(crate) fn new(key: [u8; 32], buckets: BTreeMap<u32, Arc<Bucket>>) -> Self {
-        Self { key, len: buckets.values().map(|bucket| bucket.len()).sum(), buckets, opt_ins: BTreeMap::new(), stored: None }
+    pub(crate) fn new(key: [u8; 32], opt_ins: BTreeMap<u32, Arc<Vec<u64>>>, stored: StoredEntries) -> Self {
+        Self { key, opt_ins, stored: Some(stored), ..Self::default() }
     }
 
     fn place(&self, address: &str) -> (u32, u64) {
@@ -139,11 +120,7 @@ impl List {
     }
 
     pub(crate) fn len(&self) -> usize {
-        self.stored.as_ref().map_or(self.len, StoredEntries::len)
-    }
-
-    pub(crate) fn limit(&self) -> usize {
-        if self.stored.is_some() { ENTRIES_MAX } else { HELD_MAX }
+        self.stored.as_ref().map_or(0, StoredEntries::len).saturating_add_signed(self.growth)
     }
 
     /// The entry with the widest scope.
@@ -154,10 +131,10 @@ impl List {
 
     /// The entry with the scope `all`.
     pub(crate) fn entry(&self, address: &str) -> Result<Option<Entry>> {
-        let (bucket, hash) = self.place(address);
-        match &self.stored {
-            Some(stored) => stored.get(hash),
-            None => Ok(self.buckets.get(&bucket).and_then(|bucket| bucket.get(&hash)).copied()),
+        let (_, hash) = self.place(address);
+        match self.changes.get(&hash) {
+            Some(changed) => Ok(*changed),
+            None => self.stored.as_ref().map_or(Ok(None), |stored| stored.get(hash)),
         }
     }
 
@@ -180,32 +157,22 @@ impl List {
 
     /// `growth` is what it does to the length.
     fn set(&mut self, address: &str, entry: Option<Entry>, growth: isize) {
-        let (bucket, hash) = self.place(address);
-        if let Some(stored) = &mut self.stored {
-            stored.changes.insert(hash, entry);
-            stored.growth += growth;
-            return;
-        }
-        let bucket = Arc::make_mut(self.buckets.entry(bucket).or_default());
-        match entry {
-            Some(entry) => bucket.insert(hash, entry),
-            None => bucket.remove(&hash),
-        };
-        self.len = self.len.saturating_add_signed(growth);
+        let (_, hash) = self.place(address);
+        self.changes.insert(hash, entry);
+        self.growth += growth;
     }
 
     /// The rows that the change under way must write, in the order of their keys.
     pub(crate) fn take_changes(&mut self) -> Result<Vec<Row>> {
-        let Some(stored) = &mut self.stored else { return Ok(Vec::new()) };
-        stored.growth = 0;
-        std::mem::take(&mut stored.changes).into_iter().map(|(hash, entry)| row_of(hash, entry).map_err(Error::internal)).collect()
+        self.growth = 0;
+        std::mem::take(&mut self.changes).into_iter().map(|(hash, entry)| row_of(hash, entry).map_err(Error::internal)).collect()
     }
 
     /// Returns whether the address is new.
     pub(crate) fn add(&mut self, address: &str, source: Source, now_ms: u64) -> Result<bool> {
         let before = self.entry(address)?;
-        if before.is_none() && self.len() >= self.limit() && matches!(source, Source::Api | Source::Import) {
-            return Err(full(self.limit()));
+        if before.is_none() && self.len() >= ENTRIES_MAX && matches!(source, Source::Api | Source::Import) {
+            return Err(full(ENTRIES_MAX));
         }
         if before.is_none_or(|(before, _)| before == Source::Word && source != before) {
             self.set(address, Some((source, before.map_or(now_ms, |(_, at)| at))), before.is_none().into());
@@ -247,7 +214,8 @@ impl List {
 
 #[cfg(test)]
 mod tests {
-    use super::{List, Scope, Source};
+    use super::{ENTRIES_MAX, List, Scope, Source};
+    use crate::error::ErrorKind;
 
     #[test]
     fn a_register_stops_only_marketing_and_outlasts_a_stop_and_a_start() {
@@ -262,5 +230,15 @@ mod tests {
         assert_eq!(stopped(&list), [true, false]);
         list.remove(NUMBER);
         assert_eq!((stopped(&list), list.len()), ([false, false], 0));
+    }
+
+    #[test]
+    fn a_full_list_still_takes_an_opt_out() {
+        let mut list = List { growth: ENTRIES_MAX.cast_signed(), ..List::default() };
+        assert_eq!(list.add("+12025550100", Source::Api, 1).map_err(|error| error.kind), Err(ErrorKind::Limit));
+        assert_eq!(list.add("+12025550100", Source::Word, 2), Ok(true));
+        // START must not withdraw what an operator has added too.
+        assert_eq!([Source::Api, Source::Word].map(|source| list.add("+12025550100", source, 3)), [Ok(false), Ok(false)]);
+        assert_eq!(list.get("+12025550100"), Some((Source::Api, 2)));
     }
 }

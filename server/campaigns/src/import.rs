@@ -2,7 +2,7 @@
 
 use super::address::{Channel, normalise};
 use super::data::{BYTES_MAX, Campaign, Data, ROWS_MAX, too_many_rows};
-use super::do_not_call::{HELD_MAX, Source};
+use super::do_not_call::{ENTRIES_MAX, HELD_MAX, Source};
 use super::error::{Error, ErrorKind, Language, Result, Text, text};
 use super::operation::Request;
 use super::row::{NewRow, Outcome, Row};
@@ -274,8 +274,8 @@ pub(super) async fn into_do_not_call(store: &Arc<Store>, request: Request, count
     };
     // Other changes get in between two batches. A list that may not fit is added whole or not at all.
     let data = store.read(request.tenant).await?;
-    let may_not_fit = data.do_not_call.len() + addresses.len() > data.do_not_call.limit();
-    let batch_size = if import.dry_run || may_not_fit || data.do_not_call.stored.is_none() { usize::MAX } else { BATCH_SIZE };
+    let may_not_fit = data.do_not_call.len() + addresses.len() > ENTRIES_MAX;
+    let batch_size = if import.dry_run || may_not_fit { usize::MAX } else { BATCH_SIZE };
     while !addresses.is_empty() {
         let batch = addresses.split_off(addresses.len().saturating_sub(batch_size));
         let add = move |import: &mut Import, data: &mut Data| {

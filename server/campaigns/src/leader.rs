@@ -22,7 +22,7 @@ impl Calls {
         self.call_with(tenant, name, &[], body).await
     }
 
-    /// With parameters, which a leader of an earlier release ignores.
+    /// The same, with query parameters.
     pub(crate) async fn call_with<R: DeserializeOwned>(
         &self,
         tenant: TenantId,

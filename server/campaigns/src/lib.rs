@@ -42,6 +42,7 @@ mod store;
 #[cfg(test)]
 mod tests;
 mod triggers;
+mod upgrade;
 mod uploads;
 mod zones;
 
@@ -49,7 +50,7 @@ mod zones;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::campaigns::Campaigns;
-    pub use crate::do_not_call::split_do_not_call;
     pub use crate::forecast::{LookAhead, Simulation};
     pub use crate::records::HEAD_RECORD;
+    pub use crate::upgrade::split_do_not_call;
 }

@@ -3,7 +3,7 @@
 use super::accounts::Accounts;
 use super::address::{Channel, check_country, normalise};
 use super::data::{Campaign, unreadable};
-use super::do_not_call::{Scope, Source};
+use super::do_not_call::{ENTRIES_MAX, Scope, Source};
 use super::error::{Error, Result, text};
 use super::export::export;
 use super::import::{Import, Sent, into_campaign, into_do_not_call};
@@ -232,7 +232,7 @@ impl Lists {
 
 async fn count(lists: Arc<Lists>, request: Request, _: NoBody) -> Result<DoNotCallSize> {
     let list = &lists.store.read(request.tenant).await?.do_not_call;
-    Ok(DoNotCallSize { count: list.len(), limit: list.limit() })
+    Ok(DoNotCallSize { count: list.len(), limit: ENTRIES_MAX })
 }
 
 async fn add(lists: Arc<Lists>, request: Request, body: DoNotCallAddresses) -> Result<Import> {

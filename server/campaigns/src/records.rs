@@ -2,7 +2,6 @@
 //!
 //! ```text
 //! head/0            the last campaign's id, and the wrapped key of the do-not-call list
-//! list/BUCKET       hashes on that list, before the record store, which has a kind for them
 //! campaign/ID       settings, state and counts
 //! key/ID            the campaign's wrapped key
 //! rows/ID.PAGE      rows, compressed and then encrypted
@@ -18,7 +17,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use tidegate_feature::internal::{deflate, inflate};
 use tidegate_handler::internal::{Action, Change, Store};
-use tidegate_router::internal::records::{Mode, Step};
+use tidegate_router::internal::records::Step;
 use tidegate_services::internal::TenantStore;
 
 /// The record that has the key of the do-not-call list.
@@ -61,19 +60,17 @@ impl Records {
         Ok(self.store.get(kind, key)?.ok_or_else(|| Error::internal(format!("the record {kind}/{key} is missing")))?.bytes)
     }
 
-    pub(super) fn read(&mut self, wrapper: &Wrapper, stored: Option<StoredEntries>) -> Result<Data> {
+    pub(super) fn read(&mut self, wrapper: &Wrapper, stored: StoredEntries) -> Result<Data> {
         let head = self.all::<Head>("head")?.remove(&0);
         (self.keys, self.is_confirmed) = (BTreeMap::new(), head.is_none());
         let list_key = head.as_ref().map(|head| wrapper.open(&head.list_key)).transpose()?;
         if list_key == Some(None) {
             tracing::error!(tenant = %wrapper.tenant, "the do-not-call list is lost with the keys and the secret; import it again");
         }
-        let mut do_not_call = List::new(list_key.flatten().map_or_else(new_key, Ok)?, self.all("list")?);
-        do_not_call.opt_ins = self.all("optins")?;
-        if stored.is_some() && !do_not_call.buckets.is_empty() {
+        let do_not_call = List::new(list_key.flatten().map_or_else(new_key, Ok)?, self.all("optins")?, stored);
+        if !self.store.keys("list")?.is_empty() {
             return Err(Error::internal("a part of the do-not-call list was not imported"));
         }
-        do_not_call.stored = stored;
         for (id, wrapped) in self.all("key")? {
             self.keys.extend(wrapper.open(&wrapped)?.map(|key| (id, key)));
         }
@@ -95,12 +92,9 @@ impl Records {
     }
 
     /// Stores the difference, and returns whether there was any. It is one commit, but for the rest of a long import into the list.
-    pub(super) fn write(&mut self, wrapper: &Wrapper, mode: &Mode, term: u64, before: &Data, after: &mut Data) -> Result<bool> {
+    pub(super) fn write(&mut self, wrapper: &Wrapper, term: u64, before: &Data, after: &mut Data) -> Result<bool> {
         let mut entries = after.do_not_call.take_changes()?.into_iter().map(Step::Write).peekable();
         let mut actions = Vec::new();
-        for (number, bucket, _) in changed(&after.do_not_call.buckets, Some(&before.do_not_call.buckets)) {
-            actions.push(("list", number.to_string(), Action::Put(json(bucket)?)));
-        }
         for (number, seen, _) in changed(&after.do_not_call.opt_ins, Some(&before.do_not_call.opt_ins)) {
             actions.push(("optins", number.to_string(), Action::Put(json(seen)?)));
         }
@@ -141,12 +135,7 @@ impl Records {
         };
         let mut changes: Vec<Change> = actions.into_iter().map(change).collect::<Result<_>>()?;
         while !changes.is_empty() || entries.peek().is_some() {
-            self.store.commit_in(
-                mode,
-                Some(term),
-                std::mem::take(&mut changes),
-                entries.by_ref().take(ENTRIES_AT_ONCE).collect(),
-            )?;
+            self.store.commit_in(Some(term), std::mem::take(&mut changes), entries.by_ref().take(ENTRIES_AT_ONCE).collect())?;
         }
         self.is_confirmed = true;
         Ok(true)

@@ -14,7 +14,7 @@ use tidegate_feature::internal::kinds;
 use tidegate_model::output::CustomerChange;
 use tidegate_model::{ConversationId, TenantId};
 use tidegate_router::documents::Documents;
-use tidegate_router::internal::records::{Mode, WithRecords as _};
+use tidegate_router::internal::records::WithRecords as _;
 use tidegate_router::internal::{Lifecycle, announce, lifecycle_of};
 use tidegate_router::node::Cells;
 use tidegate_services::internal::{Context, Deciding, Family, Replicas, Stores};
@@ -109,12 +109,11 @@ impl Store {
         Arc::clone(&self.tenant(id).uploads)
     }
 
-    /// The data, if this node has read it in its present term. Data of another term, or from before the record store, is dropped.
+    /// The data, if this node has read it in its present term. Data of another term is dropped.
     pub(crate) fn cached(&self, id: TenantId) -> Option<Arc<Data>> {
         let (term, tenant) = (self.deciding_term(id).ok(), Arc::clone(self.tenants.lock().get(&id)?));
         let mut known = tenant.known.lock();
-        let is_imported = self.documents.ordered().records().is_some();
-        known.take_if(|(known, data)| Some(*known) != term || is_imported && data.do_not_call.stored.is_none());
+        known.take_if(|(known, _)| Some(*known) != term);
         known.as_ref().map(|(_, data)| Arc::clone(data))
     }
 
@@ -123,21 +122,21 @@ impl Store {
             return Ok(data);
         }
         let (store, mut records) = (Arc::clone(self), Arc::clone(&self.tenant(id).records).lock_owned().await);
-        blocking(move || store.load(id, store.deciding_term(id)?, &records.store.mode()?, &mut records)).await
+        blocking(move || store.load(id, store.deciding_term(id)?, &mut records)).await
     }
 
     fn wrapper(&self, tenant: TenantId) -> Wrapper {
         Wrapper { tenant, home: self.cells.all()[self.cells.home_of(tenant)].clone(), secret: self.secret }
     }
 
-    fn load(&self, id: TenantId, term: u64, mode: &Mode, records: &mut Records) -> Result<Arc<Data>> {
+    fn load(&self, id: TenantId, term: u64, records: &mut Records) -> Result<Arc<Data>> {
         // The tenant may have been in another shard meanwhile.
         if let Some(data) = self.cached(id).filter(|_| records.store.is_unchanged(term)) {
             return Ok(data);
         }
         let tenant = self.tenant(id);
         *tenant.known.lock() = None;
-        let stored = matches!(mode, Mode::Ordered).then(|| StoredEntries::new(Arc::clone(&self.documents), id));
+        let stored = StoredEntries::new(Arc::clone(&self.documents), id);
         let data = Arc::new(records.read(&self.wrapper(id), stored)?);
         records.store.note_reading(term);
         *tenant.known.lock() = Some((term, Arc::clone(&data)));
@@ -154,12 +153,11 @@ impl Store {
         let mut records = Arc::clone(&tenant.records).lock_owned().await;
         let changed = blocking(move || {
             let term = store.deciding_term(id)?;
-            let mode = records.store.mode()?;
-            let before = store.load(id, term, &mode, &mut records)?;
+            let before = store.load(id, term, &mut records)?;
             let mut after = Data::clone(&before);
             let result = change(&mut after)?;
             let opted_out = std::mem::take(&mut after.opted_out);
-            if records.write(&store.wrapper(id), &mode, term, &before, &mut after).inspect_err(|_| *tenant.known.lock() = None)? {
+            if records.write(&store.wrapper(id), term, &before, &mut after).inspect_err(|_| *tenant.known.lock() = None)? {
                 *tenant.known.lock() = Some((term, Arc::new(after)));
             }
             Ok((result, opted_out))

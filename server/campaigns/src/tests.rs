@@ -2,7 +2,6 @@
 
 use super::address::{Channel, normalise};
 use super::data::{BYTES_MAX, CAMPAIGNS_MAX, Data, ROWS_MAX};
-use super::do_not_call::{HELD_MAX, List, Source};
 use super::error::ErrorKind;
 use super::removal::expire;
 use super::row::{Outcome, Row, Status};
@@ -89,15 +88,4 @@ fn a_full_tenant_takes_more_after_a_deletion() {
         assert_eq!(append(&mut data, 2, 0..1, &like), Ok(()));
         assert_eq!(data.create(Settings::default(), 0).expect("room").id as usize, CAMPAIGNS_MAX + 1);
     }
-}
-
-#[test]
-fn a_full_list_still_takes_an_opt_out() {
-    let bucket = (0..HELD_MAX as u64).map(|hash| (hash, (Source::Import, 0))).collect();
-    let mut list = List::new([7; 32], [(0, Arc::new(bucket))].into());
-    assert_eq!(list.add("+12025550100", Source::Api, 1).map_err(|error| error.kind), Err(ErrorKind::Limit));
-    assert_eq!(list.add("+12025550100", Source::Word, 2), Ok(true));
-    // START must not withdraw what an operator has added too.
-    assert_eq!([Source::Api, Source::Word].map(|source| list.add("+12025550100", source, 3)), [Ok(false), Ok(false)]);
-    assert_eq!(list.get("+12025550100"), Some((Source::Api, 2)));
 }

@@ -211,13 +211,9 @@ impl Tools {
         let held = self.cells.of(tenant).query(tenant, move |machine| {
             let view = machine.conversation(conversation)?;
             let contact = view.contact.filter(|contact| contact.seat == seat && matches!(contact.role, OwnerRole::InService))?;
-            Some((view.account, contact.contact, machine.agent_name(seat).map(str::to_owned), machine.version(), machine.now()))
+            Some((view.account, contact.contact, machine.agent_name(seat).map(str::to_owned), machine.now()))
         });
-        let (account, contact, by, version, now) = held.await?.ok_or(ToolError::NotHeld)?;
-        if version < Annotation::ToolCall.since() {
-            tracing::warn!(tenant = tenant.0, "tools work once every node runs this release");
-            return Err(ToolError::Unavailable);
-        }
+        let (account, contact, by, now) = held.await?.ok_or(ToolError::NotHeld)?;
         let customer = verified_customer(&items);
         if customer.is_none() && !tool.settings.public {
             return Err(ToolError::NotVerified);

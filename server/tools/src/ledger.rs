@@ -15,9 +15,8 @@ use std::time::Duration;
 use tidegate_feature::internal::{Job, JobRunner, Leader, Resend};
 use tidegate_model::TenantId;
 use tidegate_router::documents::Document;
-use tidegate_router::internal::records::{Mode, Step, record_of};
-use tidegate_router::internal::{document_name, read_document_as_leader, write_document_as_leader};
-use tidegate_router::replicated::{Name, Object, Version};
+use tidegate_router::internal::document_name;
+use tidegate_router::internal::records::{Step, record_of};
 use tidegate_services::internal::wall_ms;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, sleep, timeout_at};
@@ -102,31 +101,10 @@ impl Ledger {
         leads()?;
         let name = document_name(self.tenant, Row::KIND, row.slot.into());
         let body = serde_json::to_vec(row).ok()?;
-        if let Mode::Merging(_merging) = tools.records.mode().await.ok()? {
-            self.write_object(tools, name, body).await?;
-        } else {
-            let written =
-                tools.records.commit_as_leader(self.term, self.tenant, vec![Step::Write(record_of(&name, Some(body)))]).await;
-            written.inspect_err(|error| tracing::warn!("a tool call is not stored yet, so it waits: {error}")).ok()?;
-        }
+        let written = tools.records.commit_as_leader(self.term, self.tenant, vec![Step::Write(record_of(&name, Some(body)))]).await;
+        written.inspect_err(|error| tracing::warn!("a tool call is not stored yet, so it waits: {error}")).ok()?;
         // A slow write may have missed the last copy of a move.
         leads()
-    }
-
-    /// For a cluster that has no record store yet.
-    async fn write_object(&self, tools: &Tools, name: Name, body: Vec<u8>) -> Option<()> {
-        let shelf = tools.documents.shelf();
-        let before = shelf.read(&[name]).pop().map(|object| object.version).unwrap_or_default();
-        // Terms go back when a tenant moves to another shard, or a cluster is restored.
-        let version = Version { generation: before.generation + u32::from(before.term > self.term), ..before }.next(self.term);
-        let object = Object { name, owner: 0, version, body };
-        if let Some(cluster) = tools.cells.first().cluster() {
-            write_document_as_leader(cluster, self.term, object).await.then_some(())?;
-        } else {
-            let kept = tokio::task::spawn_blocking(move || shelf.keep(&[object])).await.ok()?;
-            kept.inspect_err(|error| tracing::error!("a tool call cannot be stored, so it waits: {error}")).ok()?;
-        }
-        Some(())
     }
 
     fn open(self: &Arc<Self>, tools: &Arc<Tools>, row: &Row) -> Result<(), ToolCallReason> {
@@ -175,9 +153,8 @@ impl Tools {
             return known;
         }
         if let Some(cluster) = self.cells.first().cluster() {
-            // Once a majority has answered in this term, no earlier leader completes a write.
-            read_document_as_leader(cluster, document_name(tenant, Row::KIND, 0)).await?;
             cluster.catch_up_on_documents(true).await.then_some(())?;
+            // Once a majority has answered in this term, no earlier leader completes a write.
             self.records.take_over(term).await.ok()?;
         }
         let documents = Arc::clone(&self.documents);

@@ -10,7 +10,7 @@ use super::failure::Checked;
 use super::script::{Random, WAIT_MINUTES, WEEK_MINUTES};
 use super::site::{MINUTE_MS, list};
 use actions::ACTIONS;
-use office::{Office, Release};
+use office::Office;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use witness::Witness;
@@ -39,11 +39,9 @@ struct Week {
     commands: BTreeSet<String>,
 }
 
-fn week(seed: u64, release: Release) -> Checked<Week> {
-    let mut team = Team { office: Office::open(release)?, witness: Witness::default() };
-    // A cluster's node frees its directory only when its process ends.
-    let possible = ACTIONS.iter().filter(|action| release == Release::Current || !["restart", "crash"].contains(&action.name));
-    let urn: Vec<_> = possible.flat_map(|action| std::iter::repeat_n(action, action.weight)).collect();
+fn week(seed: u64) -> Checked<Week> {
+    let mut team = Team { office: Office::open()?, witness: Witness::default() };
+    let urn: Vec<_> = ACTIONS.iter().flat_map(|action| std::iter::repeat_n(action, action.weight)).collect();
     let mut random = Random(seed);
     let mut minutes_left = WEEK_MINUTES;
     let mut losses = Vec::new();
@@ -68,7 +66,7 @@ fn week(seed: u64, release: Release) -> Checked<Week> {
 
 /// Returns the commands that succeeded.
 pub(crate) fn assert_loses_nothing(seed: u64) -> BTreeSet<String> {
-    let week = week(seed, Release::Current).unwrap_or_else(|failure| panic!("seed {seed}: {failure:?}"));
+    let week = week(seed).unwrap_or_else(|failure| panic!("seed {seed}: {failure:?}"));
     assert_eq!(week.losses, [], "seed {seed}");
     week.commands
 }
@@ -91,19 +89,4 @@ fn nobody_is_let_down_and_every_command_has_an_action_or_a_reason() {
         assert!(missing.remove(command), "{command} is no command, or has both an action and a reason");
     }
     assert_eq!(missing, BTreeSet::new());
-}
-
-/// A ticket's reply reached nobody, End chat dropped a message, and a weekend closed open work.
-#[test]
-fn the_losses_of_deciding_code_10_are_found() {
-    let mut unfound = BTreeSet::from(["reply", "end_chat", "wait"]);
-    for seed in 1..=10 {
-        for (action, _) in week(seed, Release::Previous).expect("a week").losses {
-            unfound.remove(action);
-        }
-        if unfound.is_empty() {
-            return;
-        }
-    }
-    panic!("no loss was found after {unfound:?}");
 }

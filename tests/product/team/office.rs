@@ -18,15 +18,6 @@ const LIMITS: &str = "segment_mib = 1\nadmission.min_per_second = 1000000\n\
     web = { session_life_s = 604800, frames_per_second = 100000, frames_burst = 100000 }\n";
 const HOURS_AND_TICKETS: &str = "[[hours]]\nname = 'office'\nzone = 'UTC'\nopen = { mon-fri = '08:00-20:00' }\n\
     [[order_kind]]\nname = 'refund'\nqueue = 'support'\n";
-/// The queue's settings that the previous release lacks.
-const NEWER_KEYS: [&str; 4] = ["mail_quiet_after", "assign_mail", "team_access", "auto_close_after"];
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Release {
-    Current,
-    /// Version 10 of the deciding code, to which a cluster of one node is held back.
-    Previous,
-}
 
 pub(super) struct Office {
     pub site: Site,
@@ -35,8 +26,6 @@ pub(super) struct Office {
     /// The page's token or the first e-mail's id of each customer who has written.
     pub customers: BTreeMap<u32, String>,
     desk_tokens: Vec<String>,
-    /// It holds the cluster's keys.
-    _directory: tempfile::TempDir,
 }
 
 /// Even customers use the widget, and odd ones write e-mail.
@@ -44,25 +33,10 @@ pub(super) fn address_of(customer: u32) -> Option<String> {
     (customer % 2 == 1).then(|| format!("{}@customer.example", char::from(b'a' + customer as u8)))
 }
 
-fn held_back_cluster(directory: &Path) -> String {
-    let port = tidegate_harness::lease_ports(1).to_string();
-    let made = tidegate(["cluster", "init", &directory.to_string_lossy(), "--nodes", "1", "--port", &port, "--json"]).ends(0, &[]);
-    let made: Value = serde_json::from_str(&made.out).expect("JSON");
-    let config = std::fs::read_to_string(directory.join(text(&made["configurations"][0]))).expect("the configuration");
-    let table = config.rsplit_once("\n[cluster]\n").expect("a cluster").1;
-    let absolute = |table: String, key: &str| table.replace(&format!("{key} = \""), &format!("{key} = \"{}/", directory.display()));
-    format!(
-        "[cluster]\ndecide_by = 10\n{}",
-        ["certificate", "private_key", "secret_file"].into_iter().fold(table.to_owned(), absolute)
-    )
-}
-
-fn files(directory: &Path, release: Release, peers: &Peers) -> Files {
+fn files(directory: &Path, peers: &Peers) -> Files {
     let team = directory.join("team");
     tidegate(["init", &team.to_string_lossy()]).ends(0, &[]);
     let [config, policy] = ["tidegate.toml", "policy.toml"].map(|name| std::fs::read_to_string(team.join(name)).expect(name));
-    let is_known = |line: &&str| release == Release::Current || !NEWER_KEYS.iter().any(|key| line.starts_with(key));
-    let policy: String = policy.lines().filter(is_known).flat_map(|line| [line, "\n"]).collect();
     let policy = policy.replacen("async = true", "hours = 'office'\nclosed = 'wait'\nasync = true", 1) + HOURS_AND_TICKETS;
     let accounts = format!(
         "[[tenant.inbox]]\nname = 'support'\naccount = 1\n\
@@ -70,8 +44,7 @@ fn files(directory: &Path, release: Release, peers: &Peers) -> Files {
          verify.trusted_header = 'mx.shop.example'\nsend = {{ server = 'smtp+plain://{}', username = '', per_minute = 60000 }}\n",
         peers.smtp
     );
-    let cluster = if release == Release::Previous { held_back_cluster(&directory.join("cluster")) } else { String::new() };
-    let config = [LIMITS, &config.replacen("127.0.0.1:8080", "127.0.0.1:0", 1), &accounts, &cluster].concat();
+    let config = [LIMITS, &config.replacen("127.0.0.1:8080", "127.0.0.1:0", 1), &accounts].concat();
     vec![
         ("tidegate.toml", config.into()),
         ("policy.toml", policy.into()),
@@ -81,11 +54,10 @@ fn files(directory: &Path, release: Release, peers: &Peers) -> Files {
 }
 
 impl Office {
-    pub(super) fn open(release: Release) -> Checked<Self> {
+    pub(super) fn open() -> Checked<Self> {
         let directory = tempfile::tempdir().expect("a temporary directory");
-        let site = Site::open(None, |peers| files(directory.path(), release, peers))?;
-        let mut office =
-            Self { site, commands: RefCell::default(), customers: BTreeMap::new(), desk_tokens: Vec::new(), _directory: directory };
+        let site = Site::open(None, |peers| files(directory.path(), peers))?;
+        let mut office = Self { site, commands: RefCell::default(), customers: BTreeMap::new(), desk_tokens: Vec::new() };
         office.await_ready()?;
         for seat in 1..=SEATS {
             office.admin("PUT", &format!("agents/{seat}"), json!({ "name": format!("Agent {seat}"), "units": 3 }))?;

@@ -151,10 +151,8 @@ pub(crate) struct Talk {
     is_doubted: bool,
     /// The newest message for which it has logged that an answer is being looked for.
     looked_up: u32,
-    /// Whether every node can log turns.
+    /// Whether it logs its turns, which needs a server.
     pub logs_turns: bool,
-    /// Whether every node can log a hand-over together with its message.
-    pub promises_with_transfer: bool,
     /// The newest message after which it has waited for more.
     paused_after: u32,
     /// A statement of the open burst that had no answer, and was taken for background to what follows.
@@ -174,7 +172,7 @@ pub(crate) struct Talk {
     heard: VecDeque<Message>,
     /// Each with the number of its item.
     lines: VecDeque<(u32, Line)>,
-    /// None without a server, and until every node can log annotations.
+    /// None without a server.
     pub services: Option<Arc<dyn Services>>,
     choices: OpenChoices,
     progress: Progress,
@@ -240,7 +238,6 @@ impl Talk {
             is_doubted: false,
             looked_up: 0,
             logs_turns: false,
-            promises_with_transfer: false,
             paused_after: 0,
             remark: None,
             deferred: Vec::new(),

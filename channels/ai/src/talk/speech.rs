@@ -70,7 +70,7 @@ impl Talk {
     pub(super) fn transfer(&mut self, mut route: Route, text: String) {
         match text {
             text if text.is_empty() => {}
-            text if self.promises_with_transfer => {
+            text if self.services.is_some() => {
                 self.checkpoint(false);
                 route.promise = Some(fitting(self.worded_for_channel(text), BODY_BYTES_MAX));
             }
@@ -97,7 +97,7 @@ impl Talk {
             Turn::HandOver { reason, skill, text, summary } => {
                 self.summarise(&summary);
                 // The last answer of a long conversation stands before the promise, and is owed whatever the queue says.
-                let promise = match text.rsplit_once('\n').filter(|_| reason == Reason::Long && self.promises_with_transfer) {
+                let promise = match text.rsplit_once('\n').filter(|_| reason == Reason::Long && self.services.is_some()) {
                     Some((answer, promise)) => {
                         self.say(answer.to_owned(), None);
                         promise.to_owned()

@@ -140,10 +140,10 @@ struct Note {
     token: String,
     /// When it rang, in seconds.
     rang_s: u64,
-    /// When the account first started, in seconds; absent for one that an earlier release started.
+    /// When the account first started, in seconds; absent in an old note.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     first_start_s: Option<u64>,
-    /// Whose cursor it is; empty in a note of an earlier release.
+    /// Whose cursor it is; empty in an old note.
     #[serde(default)]
     open_kfid: String,
 }

@@ -351,8 +351,7 @@ impl Call {
             return self.end(Cause::NoAnswer).await;
         }
         // A phone that is off or set not to ring would be offered the same caller again at once.
-        let is_unreachable =
-            agent.role.is_none() && !agent.is_ai && self.connection(leg).is_some() && self.log.takes_call_details().await?;
+        let is_unreachable = agent.role.is_none() && !agent.is_ai && self.connection(leg).is_some();
         self.parties.retain(|party| party.leg != leg);
         self.room.remove(leg).await;
         // A transfer stays reserved for a colleague who is unreachable, but not for one who declines.

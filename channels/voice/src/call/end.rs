@@ -97,10 +97,8 @@ impl Call {
 
     /// Whether this call began its contact, which can then end as not connected. Dialling from an open contact never ends it.
     async fn is_outbound_contact(&self) -> bool {
-        let is_known =
-            self.log.host.ports.ingress.logic_version(self.log.tenant).await.is_ok_and(|version| version >= since::OUTCOMES);
         let start = sweep::last_call(&self.log).await.ok().and_then(|(_, items)| items.first().map(|start| start.item));
-        is_known && matches!(start, Some(Item::Call { event: CallEvent::Dialled, .. }))
+        matches!(start, Some(Item::Call { event: CallEvent::Dialled, .. }))
     }
 
     /// Whether a callback's attempt failed for a reason that should not count against its customer.
@@ -151,7 +149,7 @@ impl Call {
             (Cause::Shutdown | Cause::Failed, _) if !self.is_web => {
                 sweep::rescue(&self.slot.exchange, &self.log, Some(&self.line), &self.log.view(0).await?).await?
             }
-            (_, Some(agent)) if was_ringing && is_excused && self.log.takes(CallEvent::NotPlaced.since()).await? => {
+            (_, Some(agent)) if was_ringing && is_excused => {
                 self.log.event(CallEvent::NotPlaced, agent.seat, "").await?;
             }
             (_, Some(agent)) if (was_ringing || is_dialled && cause == Cause::Customer && !was_live) && self.view.is_callback => {
@@ -174,7 +172,7 @@ impl Call {
             }
             (Cause::Shutdown | Cause::Failed, _) => self.log.fail().await?,
             // The line has hung up, so the caller has not abandoned the call.
-            (Cause::Menu | Cause::Erased, _) if self.view.owner().is_none() && self.log.takes_call_details().await? => {
+            (Cause::Menu | Cause::Erased, _) if self.view.owner().is_none() => {
                 let reason = if cause == Cause::Menu { ReasonName::of("no_reply_needed") } else { crate::log::ERASED };
                 self.log.inbound(InboundAct::Task(Task::new(TaskAction::Cancel { contact: self.view.contact, reason }, 0))).await?;
             }

@@ -159,7 +159,7 @@ impl Call {
     }
 
     async fn show_agents(&self, text: &str) -> Step {
-        if !text.is_empty() && self.log.takes_call_details().await? {
+        if !text.is_empty() {
             let text = &text[..text.floor_char_boundary(tidegate_model::limits::BODY_BYTES_MAX)];
             self.log.event(CallEvent::Collected, SeatId::NONE, text).await?;
         }

@@ -406,10 +406,6 @@ impl Call {
                 (CallEvent::Started, seat, "dialled")
             }
         };
-        if !self.line.is_supported(&self.log.host).await {
-            self.line.health.note("calls need routing logic version 7; upgrade every node");
-            return Ok(Err(unavailable()));
-        }
         let shown = [name, &self.number].join(" ");
         if let Some(shown) = [shown.trim(), name].into_iter().find(|shown| (1..=NAME_BYTES_MAX).contains(&shown.len())) {
             self.log.host.ports.ingress.introduce(self.log.tenant, self.log.conversation, shown);

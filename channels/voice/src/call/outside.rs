@@ -117,8 +117,6 @@ impl Call {
             Some(("unfit", "the customer is not connected yet"))
         } else if self.is_web && purpose != Purpose::Consult {
             Some(("unfit", WEB_CALLS_STAY))
-        } else if !self.log.takes_call_details().await? {
-            Some(("unfit", "outside numbers need routing logic version 10; upgrade every node"))
         } else {
             None
         };

@@ -20,7 +20,6 @@ use std::time::Duration;
 use tidegate_media::{LegId, Room};
 use tidegate_model::input::SeatAct;
 use tidegate_model::internal::campaign::{Attempt, AttemptAct, Mode, Ringing};
-use tidegate_model::internal::since;
 use tidegate_model::port::PortError;
 use tidegate_model::{ConversationId, ReasonName, SeatId, TenantId};
 use tokio::sync::{Notify, oneshot};
@@ -123,10 +122,6 @@ impl Standby {
 
 /// Waits until an attempt has an agent with audio. False if it must not be dialled.
 pub(crate) async fn connect_agents(exchange: &Arc<Exchange>, log: &Log) -> bool {
-    match log.takes(since::STANDBY).await {
-        Ok(true) => {}
-        other => return other.is_ok(),
-    }
     let (verdict, given) = oneshot::channel();
     {
         let mut tables = exchange.standby.0.lock();

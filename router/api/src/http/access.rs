@@ -7,7 +7,7 @@ use axum::Json;
 use axum::extract::Path;
 use axum::http::HeaderMap;
 use serde_json::{Value, json};
-use tidegate_core::tenant::{ACCESS_SINCE, AccessChange, SeatAccess};
+use tidegate_core::tenant::{AccessChange, SeatAccess};
 use tidegate_http::Problem;
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::output::Outcome;
@@ -20,12 +20,6 @@ use tidegate_store::auth::{AdminGrant, Permission, Role};
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum AccessError {
-    /// The cluster still runs an earlier version of the routing logic.
-    #[error(
-        "disabling and removing agents needs routing logic version {ACCESS_SINCE}; upgrade every node, and remove or raise \
-         cluster.decide_by"
-    )]
-    OldVersion,
     /// The agent is not on the roster, or another one has the seat by now.
     #[error("the roster has no agent with this id")]
     UnknownAgent,
@@ -40,7 +34,6 @@ pub enum AccessError {
 impl AccessError {
     pub(super) fn of(error: SeatError) -> Self {
         match error {
-            SeatError::OldVersion => Self::OldVersion,
             SeatError::UnknownAgent => Self::UnknownAgent,
             SeatError::Port(error) => Self::Port(error),
             SeatError::Refused(outcome) => Self::Refused(outcome),
@@ -51,7 +44,6 @@ impl AccessError {
 impl From<AccessError> for Problem {
     fn from(error: AccessError) -> Self {
         match &error {
-            AccessError::OldVersion => Self::of("contradictory", error.to_string()),
             AccessError::UnknownAgent => Self::not_found("unknown-agent", error.to_string()),
             AccessError::Port(error) => Self::of_port(error),
             AccessError::Refused(outcome) => Self::of_outcome(*outcome).unwrap_or_else(|| Self::internal("unexpected outcome")),

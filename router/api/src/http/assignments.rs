@@ -1,10 +1,10 @@
 //! Who keeps a contact in an asynchronous queue: its status, and an agent's lists "mine", "unassigned" and "all".
 
-use super::paging::{CURSOR, invalid_cursor};
 use super::Api;
 use super::checks::{self, Query};
 use super::names::Names;
 use super::op::{Declare, Op, get};
+use super::paging::{CURSOR, invalid_cursor};
 use super::request::Asked;
 use super::shape;
 use super::summaries::{self, Preview};

@@ -3,9 +3,9 @@
 //!
 //! It refuses to know what a route does. Drive it: [`Api::allow`], [`body`], [`Query`] in each handler.
 
-use super::paging::{CURSOR, invalid_cursor};
 use super::Api;
 use super::json::Fields;
+use super::paging::{CURSOR, invalid_cursor};
 use axum::body::{Body, Bytes, HttpBody};
 use axum::extract::Request;
 use axum::http::{HeaderMap, StatusCode, header};

@@ -6,7 +6,6 @@
 //! as the act: the repetition gets the same one. Lists are read in many short questions (`Tenant::browse`). It refuses to
 //! know queues' rules and who serves whom.
 
-use super::paging::{CURSOR, invalid_cursor};
 use super::Api;
 use super::assignments::Assignment;
 use super::checks;
@@ -14,6 +13,7 @@ use super::conditions::Etag;
 use super::idempotency::{Answer, Key};
 use super::json::Fields;
 use super::names::{Names, Warning};
+use super::paging::{CURSOR, invalid_cursor};
 use super::request::{Asked, Ready, Sent};
 use super::summaries::{self, Preview};
 use super::tasks::{self, Shown};
@@ -29,7 +29,6 @@ use tidegate_core::{ContactView, ConversationView, OwnerRole, Tenant};
 use tidegate_http::Problem;
 use tidegate_model::ids::{ContactId, ConversationId, SeatId, TenantId};
 use tidegate_model::input::InboundAct;
-use tidegate_model::internal::since;
 use tidegate_model::limits::BODY_BYTES_MAX;
 use tidegate_model::name::QueueName;
 use tidegate_model::output::Item;
@@ -83,7 +82,7 @@ pub(super) struct Contact {
     conversation: String,
     account: u32,
     state: ContactState,
-    /// Its status, assignee and direction, and whether an answer is owed. Absent until every node of a cluster is upgraded.
+    /// Its status, assignee and direction, and whether an answer is owed.
     #[serde(skip_serializing_if = "Option::is_none")]
     assignment: Option<Assignment>,
     /// The queue's name; null with a bot.
@@ -302,7 +301,7 @@ async fn rows(
     let ids: Vec<_> = kept.iter().map(|(view, ..)| view.conversation).collect();
     let names = Names::read_with_skills(api, tenant, ids.clone()).await?;
     let statuses = api.node(tenant).query(tenant, move |machine| {
-        let known = ids.into_iter().filter(|_| machine.version() >= since::OUTCOMES).filter_map(|id| machine.contact_status(id));
+        let known = ids.into_iter().filter_map(|id| machine.contact_status(id));
         known.map(|status| (status.contact(), status)).collect::<HashMap<_, _>>()
     });
     let statuses = statuses.await.map_err(|error| Problem::of_port(&error))?;
@@ -415,7 +414,8 @@ async fn listed(
     default: Filter,
     only_open: bool,
 ) -> Result<(TenantId, Vec<Conversation>, Option<String>), Problem> {
-    let known = ["state", "status", "queue", "agent", "customer", customers::FORM, "reference", "cursor", "limit", summaries::SINCE];
+    let known =
+        ["state", "status", "queue", "agent", "customer", customers::FORM, "reference", "cursor", "limit", summaries::SINCE];
     let (tenant, query) = asked.read_at(tenant, &known)?;
     let (api, mut summarised) = (&asked.api, Vec::new());
     let changed_since = summaries::since(&query)?.filter(|_| api.shows_attributes(&asked.headers));

@@ -59,7 +59,7 @@ pub(super) fn to_problem(error: Error) -> Problem {
             Problem::internal("the disk write failed: restart the node and erase again; see the node's log")
         }
 
-        Error::CreateTenant(CreateTenantError::Taken | CreateTenantError::OldLeader) => Problem::of("contradictory", detail),
+        Error::CreateTenant(CreateTenantError::Taken) => Problem::of("contradictory", detail),
         Error::CreateTenant(error) => {
             tracing::error!(%error, "a tenant could not be created");
             Problem::internal("the tenant could not be created; see the node's log, then repeat the request")

@@ -24,7 +24,7 @@ pub(super) async fn contact(
     let rows = query.integer("rows", 2..=ROWS_MAX, 10)? as usize;
     let ask = Ask { tenant, contact: ContactId(checks::id("contact", &contact)?), rows };
     match asked.api.node(tenant).explain(ask).await {
-        Ok(explained) => Ok(Json(tidegate_diagnostics::internal::explanation_with_levels(tenant, &explained))),
+        Ok(explained) => Ok(Json(ContactExplanation::new(tenant, &explained))),
         Err(error) => Err(problem(&error)),
     }
 }

@@ -12,7 +12,6 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use tidegate_http::Problem;
 use tidegate_model::input::{Admin, Input};
-use tidegate_model::internal::since;
 use tidegate_model::port::Ingress as _;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_people::internal::{AgentKey, Removal};
@@ -53,9 +52,6 @@ async fn erase_former(Path((tenant, agent)): Path<(String, String)>, sent: Sent)
     let place = fields.has("tenure").then(|| fields.integer("tenure", 0..=u32::MAX.into(), None)).transpose()?;
     fields.end()?;
     super::moves::check_not_moving(api, tenant)?;
-    if api.node(tenant).logic_version(tenant).await.map_err(|error| Problem::of_port(&error))? < since::CUSTOMER_EVENTS {
-        return Err(Problem::of("contradictory", "erasing an agent needs every node of the cluster to be upgraded"));
-    }
     let (access, _) = api.seat_access(tenant, seat).await?;
     let chosen = match place {
         // Retention takes the earliest from the list, so it is counted from its end.

@@ -128,12 +128,6 @@ pub(super) async fn prove(Path((tenant, conversation)): Path<(String, String)>, 
             return Err(Problem::field("/value", "expected a phone number in international format: + and 7 to 15 digits"));
         }
         let value = if by == Evidence::Email { value.to_lowercase() } else { value.to_string() };
-        if by == Evidence::Email {
-            let version = api.node(tenant).query(tenant, |machine| machine.version()).await;
-            if version.map_err(|error| Problem::of_port(&error))? < tidegate_model::mail::MAIL_SINCE {
-                return Err(Problem::field("/by", "`email` needs routing logic version 7; upgrade every node"));
-            }
-        }
         let account = match account {
             AccountId::NONE => known(api, tenant, id).await?.0,
             account => account,

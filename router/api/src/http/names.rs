@@ -9,7 +9,6 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, HashMap};
 use tidegate_core::Tenant;
 use tidegate_core::policy::nearest;
-use tidegate_core::tenant::NAMES_SINCE;
 use tidegate_http::Problem;
 use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_model::input::{Admin, Input};
@@ -146,10 +145,9 @@ pub(super) async fn keep_contact_skills(api: &Api, tenant: TenantId, skills: Vec
         return Ok(Vec::new());
     }
     let node = api.node(tenant);
-    let question = node.query(tenant, move |machine| (undeclared(machine, &skills), machine.version()));
-    let ((unknown, declared), version) = question.await.map_err(|error| Problem::of_port(&error))?;
-    // A node of the release before cannot read the entry.
-    if !unknown.is_empty() && version >= NAMES_SINCE {
+    let question = node.query(tenant, move |machine| undeclared(machine, &skills));
+    let (unknown, declared) = question.await.map_err(|error| Problem::of_port(&error))?;
+    if !unknown.is_empty() {
         let names = unknown.iter().map(String::as_bytes).collect::<Vec<_>>().join(&0xff);
         let entry = Input::Admin(Admin::Names { names: &names });
         node.submit(tenant, &entry).await.map_err(|error| Problem::of_port(&error))?;
@@ -160,7 +158,7 @@ pub(super) async fn keep_contact_skills(api: &Api, tenant: TenantId, skills: Vec
 /// Call before an input carries a reason or a code: logs its text if it is new, so that events and the history can show it.
 pub(super) async fn keep_reason(api: &Api, tenant: TenantId, text: &str) -> Result<(), Problem> {
     let (node, symbol) = (api.node(tenant), symbol(text));
-    let is_new = node.query(tenant, move |machine| machine.version() >= NAMES_SINCE && !machine.is_recent_name(symbol));
+    let is_new = node.query(tenant, move |machine| !machine.is_recent_name(symbol));
     if is_new.await.map_err(|error| Problem::of_port(&error))? {
         node.submit(tenant, &Input::Admin(Admin::Names { names: text.as_bytes() }))
             .await

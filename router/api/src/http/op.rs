@@ -109,6 +109,10 @@ impl Declare for Op {
 
     fn pages(self, rows_max: u64, rows_default: u64) -> Self {
         let limit = format!("Maximum number of rows; {rows_default} by default.");
-        self.query(LIMIT, shape::integer(1, rows_max), &limit).query(CURSOR, shape::any_text(), "The `next_cursor` of the previous page.")
+        self.query(LIMIT, shape::integer(1, rows_max), &limit).query(
+            CURSOR,
+            shape::any_text(),
+            "The `next_cursor` of the previous page.",
+        )
     }
 }

@@ -116,7 +116,6 @@ async fn off(Path((tenant, plan)): Path<(String, String)>, sent: Sent) -> Result
 async fn switch(ready: &Ready, tenant: TenantId, name: &str, lasts: Millis) -> Result<Answer, Problem> {
     let unknown = || Problem::not_found("unknown-peak-plan", "the active policy has no peak plan of this name");
     let find = async || read(&ready.api, tenant).await?.plans.into_iter().find(|plan| plan.name == name).ok_or_else(unknown);
-    // A tenant that has the plan is at a version at which every node can read the entry.
     find().await?;
     let entry = Input::Admin(Admin::PeakPlan { name: ReasonName::of(name), lasts });
     match ready.api.node(tenant).submit(tenant, &entry).await.map_err(|error| Problem::of_port(&error))? {

@@ -26,7 +26,6 @@ use tidegate_feature::internal::RecordLock;
 use tidegate_http::Problem;
 use tidegate_model::ids::{AccountId, SeatId, TenantId};
 use tidegate_model::input::{Admin, Input};
-use tidegate_model::internal::since;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::name::{Level, QueueName};
 use tidegate_model::output::{Outcome, Presence, Refusal};
@@ -103,10 +102,6 @@ pub(super) async fn remove_account(Path(path): Path<(String, String)>, asked: As
     if api.is_configured_account(tenant, account) {
         return Err(Problem::of("account-in-use", "the configuration file or a resource of the tenant has this account"));
     }
-    if node.query(tenant, |machine| machine.version()).await.map_err(port)? < since::ACCOUNT_REMOVAL {
-        let detail = format!("removing accounts needs routing logic version {}; upgrade every node", since::ACCOUNT_REMOVAL);
-        return Err(Problem::of("contradictory", detail));
-    }
     match node.submit(tenant, &Input::Admin(Admin::Account { account, profile: ACCOUNT_REMOVAL })).await.map_err(port)? {
         Outcome::Refused(Refusal::Unfit) => {
             Err(Problem::of("account-in-use", "the account has an open contact or an unsent reply"))
@@ -162,11 +157,7 @@ async fn write_agent(
     admin(api, tenant, Admin::Agent { seat, profile: &payload::agent(profile) }).await?;
     match disabled {
         Some(true) if !exists => change(AccessChange::Disable).await?,
-        // Before version 7 nobody is disabled.
-        Some(false) => match change(AccessChange::Enable).await {
-            Ok(()) | Err(super::AccessError::OldVersion) => {}
-            Err(error) => return Err(error.into()),
-        },
+        Some(false) => change(AccessChange::Enable).await?,
         _ => {}
     }
     if let Some(attributes) = attributes {

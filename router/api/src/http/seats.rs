@@ -26,7 +26,6 @@ use tidegate_http::Problem;
 use tidegate_model::Timestamp;
 use tidegate_model::ids::{ClaimId, ContactId, OfferId, SeatId, TenantId};
 use tidegate_model::input::{Closing, SeatAct, SeatInput, TransferTo};
-use tidegate_model::internal::since;
 use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX};
 use tidegate_model::name::{ClassName, QueueName, ReasonName};
 use tidegate_model::output::{HandOverReason, Outcome, Parked, Presence, Refusal, Role};
@@ -491,17 +490,9 @@ pub(super) fn command_shape() -> RefOr<Schema> {
     ])
 }
 
-/// Refuses an act that older nodes could not read in the log, and an agent's `take` of a conversation that is not theirs.
+/// Refuses an agent's `take` of a conversation that is not theirs.
 async fn check_assignment(api: &Api, tenant: TenantId, input: SeatInput<'_>, is_supervisor: bool) -> Result<(), Problem> {
     let (node, port) = (api.node(tenant), |error| Problem::of_port(&error));
-    let needed = match input.act {
-        SeatAct::Snooze { .. } | SeatAct::Take { .. } | SeatAct::Close { .. } | SeatAct::Away { .. } => since::ASYNC_QUEUES,
-        SeatAct::HandOverAs { .. } => since::AI_STEPS,
-        _ => 0,
-    };
-    if needed > 0 && node.logic_version(tenant).await.map_err(port)? < needed {
-        return Err(Problem::of("contradictory", "this command needs every node of the cluster to be upgraded"));
-    }
     if let SeatAct::Take { conversation, .. } = input.act
         && !is_supervisor
         && !node.is_assignee(tenant, input.seat, conversation).await.map_err(port)?
@@ -513,12 +504,6 @@ async fn check_assignment(api: &Api, tenant: TenantId, input: SeatInput<'_>, is_
         ));
     }
     Ok(())
-}
-
-/// The sign-in that every node of the cluster can read.
-async fn sign_in(api: &Api, tenant: TenantId) -> Result<SeatAct<'static>, Problem> {
-    let version = api.node(tenant).logic_version(tenant).await.map_err(|error| Problem::of_port(&error))?;
-    Ok(if version < since::DESKLESS_AGENTS { SeatAct::SignIn } else { SeatAct::SignInWithoutDesk })
 }
 
 /// POST a command of a seat.
@@ -536,7 +521,7 @@ pub(super) async fn command(Path((tenant, seat)): Path<(String, String)>, sent: 
             Act::Plain(SeatAct::Assign { .. } | SeatAct::Join { .. }) if !is_supervisor => {
                 return Err(checks::forbidden("assign and join need the permission act_at_any_seat"));
             }
-            Act::Plain(SeatAct::SignIn) => sign_in(&ready.api, tenant).await?,
+            Act::Plain(SeatAct::SignIn) => SeatAct::SignInWithoutDesk,
             Act::Plain(act) => *act,
             Act::Explained(act, text) => super::names::keep_reason(&ready.api, tenant, text).await.map(|()| *act)?,
             Act::Send { claim, text } => SeatAct::Send { claim: *claim, body: text.as_bytes() },

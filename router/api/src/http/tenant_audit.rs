@@ -114,7 +114,8 @@ pub(super) fn operation() -> Op {
 }
 
 async fn read(Path(tenant): Path<String>, asked: Asked) -> Result<Json<TenantAuditPage>, Problem> {
-    let (tenant, query) = asked.read_at(&tenant, &["before", "cursor", "limit", "action", "actor", "outcome", "from_ms", "to_ms"])?;
+    let (tenant, query) =
+        asked.read_at(&tenant, &["before", "cursor", "limit", "action", "actor", "outcome", "from_ms", "to_ms"])?;
     let audit = asked.api.secured()?.audit.clone();
     let before = query.integer(query.cursor_or("before")?, 0..=RECORDS_MAX, u64::MAX)?;
     let limit = query.integer("limit", 1..=PAGE_MAX, 100)?;

@@ -2,8 +2,8 @@
 //!
 //! An order is made by a seat's command and worked on like any contact; here is only the list. It refuses to know deadlines' rules.
 
-use super::paging::{CURSOR, invalid_cursor};
 use super::names::Names;
+use super::paging::{CURSOR, invalid_cursor};
 use super::request::Asked;
 use super::summaries;
 use axum::Json;

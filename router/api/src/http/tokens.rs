@@ -13,13 +13,13 @@
 //! Idempotency-Key is answered with the same token's row and without its text. Writes are blocking and leave the runtime's
 //! threads alone. It refuses to know how tokens are kept.
 
-use super::paging::AFTER;
 use super::Api;
 use super::audit::{Details, Security};
 use super::checks;
 use super::errors::to_problem;
 use super::idempotency::{self, Answer, KEPT_FOR};
 use super::json::Fields;
+use super::paging::AFTER;
 use super::request::{Asked, Ready, Sent};
 use axum::Json;
 use axum::body::Body;

@@ -2,9 +2,9 @@
 //!
 //! A row has the fields that its kind needs and no others. It refuses to know where transcripts are kept, and who may read them.
 
-use super::paging::AFTER;
 use super::conversations::{PAGE_MAX, id_text};
 use super::names::Names;
+use super::paging::AFTER;
 use super::request::Asked;
 use super::{Api, checks};
 use axum::Json;

@@ -8,7 +8,6 @@ use crate::error::Error;
 use crate::removals::Removal;
 use crate::revision::Precondition;
 use tidegate_feature::internal::{RecordError, TRIES};
-use tidegate_model::internal::since;
 use tidegate_model::port::Ingress;
 use tidegate_store::documents::{Document, DocumentError};
 use tidegate_store::internal::records::WithRecords as _;
@@ -21,37 +20,27 @@ const MERGED_MAX: usize = 16;
 const FORMER_HOLDERS_MAX: usize = 32;
 
 impl Directory<'_> {
-    /// Older nodes would not block anybody, and would expire the records' keys.
-    pub(super) async fn check_version(&self) -> Result<(), Error> {
-        if self.node().logic_version(self.tenant).await? < since::OUTCOMES {
-            return Err(Error::NotReplicated("the customer directory needs every node of the cluster to be upgraded"));
-        }
-        Ok(())
-    }
-
     /// Runs `change` and commits what it has written. With `once`, its result is stored as the answer of a batch with this id.
     pub(super) async fn changing<F>(&self, once: Option<u128>, change: impl Fn() -> F) -> Result<u64, Error>
     where
         F: Future<Output = Result<u64, Error>>,
     {
-        self.check_version().await?;
         let _turn = self.people.editing(self.tenant).await;
         let records = &self.people.store()?.records;
-        let mode = records.mode().await?;
+        let database = records.imported().await?;
         let transaction = &self.index.transaction;
         for _ in 0..TRIES {
             self.people.check_keeps_documents_of(self.tenant)?;
             transaction.take_steps();
-            let answered =
-                once.zip(records.records()).map(|(id, records)| records.answer_of(id)).transpose().map_err(RecordError::from)?;
+            let answered = once.map(|id| database.answer_of(id)).transpose().map_err(RecordError::from)?;
             if let Some(answer) = answered.flatten().and_then(|answer| answer.try_into().ok()) {
                 return Ok(u64::from_le_bytes(answer));
             }
             let id = change().await.inspect_err(|_| drop(transaction.take_steps()))?;
-            match records.commit_transaction(&mode, transaction, once.map(|batch| (batch, id.to_le_bytes().to_vec()))).await {
+            match records.commit_transaction(transaction, once.map(|batch| (batch, id.to_le_bytes().to_vec()))).await {
                 Err(RecordError::Conflict) => {}
                 // The batch may have been a repetition, so its answer is read.
-                Ok(()) if once.is_some() && records.records().is_some() => {}
+                Ok(()) if once.is_some() => {}
                 // A slow write may have missed the last copy of a move.
                 written => {
                     return written
@@ -150,9 +139,8 @@ impl Directory<'_> {
 
     fn check_room<D: Document>(&self, more: usize) -> Result<(), Error> {
         let documents = self.people.documents()?;
-        let most = if documents.ordered().records().is_some() { D::RECORDS_MAX } else { D::COUNT_MAX };
-        if more > 0 && documents.count::<D>(self.tenant) + more > most {
-            return Err(DocumentError::TooMany(most).into());
+        if more > 0 && documents.count::<D>(self.tenant) + more > D::COUNT_MAX {
+            return Err(DocumentError::TooMany(D::COUNT_MAX).into());
         }
         Ok(())
     }

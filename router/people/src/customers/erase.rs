@@ -72,7 +72,6 @@ impl Directory<'_> {
         with_linked: bool,
         ends_contacts: bool,
     ) -> Result<Erased, Error> {
-        self.check_version().await?;
         let customer = self.current(customer).await?;
         if customer.records.iter().any(|record| record.state == RecordState::Unreadable) {
             return Err(Error::UnreadableCustomer);

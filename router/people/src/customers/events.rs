@@ -2,13 +2,12 @@
 
 use super::Directory;
 use tidegate_model::input::{Admin, Input};
-use tidegate_model::internal::since;
 use tidegate_model::output::{CustomerChange, Outcome};
 use tidegate_model::port::{Ingress as _, PortError};
 use tidegate_model::{ConversationId, CustomerId, TenantId};
 use tidegate_node::node::NodeHandle;
 
-/// Call it once the change is durable, and before it is acknowledged. A cluster reports none until every node is upgraded.
+/// Call it once the change is durable, and before it is acknowledged.
 pub async fn announce(
     node: &NodeHandle,
     tenant: TenantId,
@@ -16,15 +15,8 @@ pub async fn announce(
     customer: CustomerId,
     conversation: ConversationId,
 ) {
-    let log = async {
-        if node.logic_version(tenant).await? < since::CUSTOMER_EVENTS {
-            return Ok(None);
-        }
-        let outcome = node.submit(tenant, &Input::Admin(Admin::Customer { change, customer, conversation })).await?;
-        Ok::<_, PortError>(Some(outcome))
-    };
-    match log.await {
-        Ok(None | Some(Outcome::Done { .. })) => {}
+    match node.submit(tenant, &Input::Admin(Admin::Customer { change, customer, conversation })).await {
+        Ok(Outcome::Done { .. }) => {}
         failure => tracing::error!(%tenant, ?change, ?failure, "a customer has changed, but the event was not logged"),
     }
 }

@@ -41,8 +41,7 @@ pub(super) struct Stored {
 
 impl Document for Stored {
     const KIND: u8 = kinds::CUSTOMER.number;
-    const COUNT_MAX: usize = 20_000;
-    const RECORDS_MAX: usize = 10_000_000;
+    const COUNT_MAX: usize = 10_000_000;
 
     fn rank(&self) -> Option<u64> {
         Some(self.id)
@@ -55,8 +54,7 @@ pub(super) struct Pointer(pub(super) u64);
 
 impl Document for Pointer {
     const KIND: u8 = kinds::CUSTOMER_HANDLE.number;
-    const COUNT_MAX: usize = 100_000;
-    const RECORDS_MAX: usize = 50_000_000;
+    const COUNT_MAX: usize = 50_000_000;
 }
 
 /// The records that have had a handle, under the handle's hash.
@@ -66,7 +64,6 @@ pub(super) struct FormerHolders(pub(super) Vec<u64>);
 impl Document for FormerHolders {
     const KIND: u8 = kinds::CUSTOMER_FORMER_HANDLE.number;
     const COUNT_MAX: usize = Pointer::COUNT_MAX;
-    const RECORDS_MAX: usize = Pointer::RECORDS_MAX;
 }
 
 /// A blocked handle, under its hash. It outlives the customer's record.
@@ -75,8 +72,7 @@ pub(super) struct Block {}
 
 impl Document for Block {
     const KIND: u8 = kinds::CUSTOMER_BLOCK.number;
-    const COUNT_MAX: usize = 50_000;
-    const RECORDS_MAX: usize = 10_000_000;
+    const COUNT_MAX: usize = 10_000_000;
 }
 
 /// One tenant's part of the documents.

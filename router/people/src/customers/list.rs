@@ -49,23 +49,22 @@ fn blocked(records: &RecordDb, tenant: TenantId) -> io::Result<Vec<u64>> {
 /// The next records to look at, each with its place in the list, and whether more follow. Blocking.
 fn scan(documents: &Documents, tenant: TenantId, listing: Listing) -> io::Result<(Vec<(u64, Stored)>, bool)> {
     let decode = |row: Row| Ok::<_, io::Error>((row.revision, serde_json::from_slice::<Stored>(&row.body.unwrap_or_default())?));
-    let (mut found, before) = match (documents.ordered().records(), listing) {
-        (Some(records), Listing::ChangedAfter(after)) => {
+    let records = documents.ordered().records().ok_or(io::ErrorKind::NotConnected)?;
+    let (mut found, before) = match listing {
+        Listing::ChangedAfter(after) => {
             let rows = records.by_revision(tenant, Stored::KIND, after, SCANNED_MAX)?;
             let has_more = rows.len() >= SCANNED_MAX;
             return Ok((rows.into_iter().map(decode).collect::<io::Result<_>>()?, has_more));
         }
-        (Some(records), Listing::Before(before)) => {
+        Listing::Before(before) => {
             let rows = records.by_rank(tenant, Stored::KIND, before, SCANNED_MAX + 1)?;
             (rows.into_iter().map(|row| decode(row).map(|(_, record)| record)).collect::<io::Result<_>>()?, before)
         }
-        (Some(records), Listing::BlockedBefore(before)) => {
+        Listing::BlockedBefore(before) => {
             let record = |id: u64| documents.get::<Stored>(tenant, &id.to_string());
             let top = |id| std::iter::successors(record(id), |own| record(own.merged_into?)).take(SCANNED_MAX);
             (blocked(records, tenant)?.into_iter().flat_map(top).collect::<Vec<_>>(), before)
         }
-        (None, Listing::Before(before) | Listing::BlockedBefore(before)) => (documents.list::<Stored>(tenant), before),
-        (None, Listing::ChangedAfter(_)) => return Err(io::ErrorKind::Unsupported.into()),
     };
     found.retain(|record| record.id < before);
     found.sort_unstable_by_key(|record| std::cmp::Reverse(record.id));
@@ -82,11 +81,10 @@ impl Directory<'_> {
         max: usize,
         is_wanted: impl Fn(&Customer) -> bool + Send + Sync,
     ) -> Result<(Vec<Customer>, Option<u64>), Error> {
-        let documents = Arc::clone(&self.people.store()?.documents);
+        let store = self.people.store()?;
+        store.records.imported().await?;
+        let documents = Arc::clone(&store.documents);
         let by_change = matches!(listing, Listing::ChangedAfter(_));
-        if by_change && documents.ordered().records().is_none() {
-            return Err(Error::NotReplicated("listing by the time of change needs every node of the cluster to be upgraded"));
-        }
         let tenant = self.tenant;
         let scanned =
             tokio::task::spawn_blocking(move || scan(&documents, tenant, listing)).await.map_err(|_| PortError::Closed)?;

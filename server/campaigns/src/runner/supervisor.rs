@@ -16,7 +16,6 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_feature::internal::{Job, JobRunner};
 use tidegate_model::TenantId;
-use tidegate_model::internal::since;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -126,9 +125,6 @@ impl Runner {
     /// Whether a campaign with these settings can start.
     pub(crate) async fn check(&self, tenant: TenantId, settings: &Settings) -> Result<()> {
         let node = self.parts.cells.of(tenant);
-        if node.query(tenant, |machine| machine.version()).await.map_err(busy)? < since::CAMPAIGNS {
-            return Err(Error::refused(text("Upgrade every node of the cluster first.", "请先升级集群的所有节点。")));
-        }
         if settings.channel == Channel::Email && self.parts.public_url.is_none() {
             return Err(Error::refused(text(
                 "Unsubscribe links need the server's public address. Set http.public_url in its configuration, and restart it.",

@@ -17,7 +17,6 @@ use tidegate_model::internal::campaign::{Attempt, AttemptAct, CampaignAct, Campa
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::{AccountId, ConversationId, CustomerId, NodeId, TenantId, Timestamp};
-use tidegate_router::internal::read_document_as_leader;
 use tidegate_router::node::{Cells, NodeHandle};
 use tidegate_services::internal::{LiveForms, OutreachRoute, Senders, no_leader};
 use tokio::sync::RwLock;
@@ -110,7 +109,7 @@ impl Tenant {
     /// The term in which a majority takes this node for the leader now.
     pub(super) async fn confirmed_term(&self) -> Result<u64> {
         let Some(cluster) = self.parts.cells.first().cluster() else { return self.parts.store.term(self.id) };
-        Ok(read_document_as_leader(cluster, FAMILY.root_name(self.id)).await.ok_or_else(no_leader)?.0)
+        cluster.confirmed_term().await.ok_or_else(no_leader)
     }
 
     /// Another cell's log would take the attempts of a deposed leader, which does not see the newest opt-outs.

@@ -8,7 +8,6 @@ use tidegate_core::tenant::ConversationView;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::call::CallEvent;
 use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
-use tidegate_model::internal::since;
 use tidegate_model::output::{Item, Outcome};
 use tidegate_model::port::{Ingress, PortError, TranscriptItem};
 use tidegate_model::record::Exit;
@@ -82,7 +81,7 @@ pub(super) async fn on_ended(services: &Services, step: &mut Step, exit: Exit) -
         for item in &page {
             let is_over = item.n >= step.cursor();
             match item.item {
-                // A node of an earlier release has done it.
+                // An old log may have the summary without this behaviour's progress.
                 Item::Annotated { kind: Annotation::Form } if is_over && is_summary_of(item, &left.contact.0.to_string()) => {
                     return Ok(());
                 }
@@ -136,7 +135,7 @@ async fn follow_up(services: &Services, left: &Left, request: ContactRequest, en
         let body = TaskData::body(Some(&reference), &attributes);
         let create = TaskAction::Create { with: FirstOwner::Queue, request, preferred: PreferredAgents::default() };
         let mut task = Task::new(create, 0).with_data(TaskData::hash(&reference), body.as_bytes());
-        task.lacks_recipient = services.node.logic_version(left.tenant).await? >= since::OWED_WORK;
+        task.lacks_recipient = true;
         left.give_task(services, 2, InboundAct::Task(task)).await?;
     }
     if !items.iter().any(|item| matches!(item.item, Item::Annotated { kind: Annotation::Form })) {

@@ -84,7 +84,7 @@ async fn name_rules(node: NodeHandle, mut reviews: watch::Receiver<Reviews>) {
     }
 }
 
-/// Gives an input whose id is the same whoever gives it. A node of release 0.3 derives the same one.
+/// Gives an input whose id is the same whoever gives it.
 fn submit(step: &mut Step, id: u128, act: InboundAct<'_>) -> Result<(), StepError> {
     step.submit(EventId(step.conversation().0 ^ id), act)
 }

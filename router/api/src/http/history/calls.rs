@@ -1,10 +1,10 @@
 //! Lists call records, as JSON pages or as one CSV file. Numbers and Call-IDs need the permission to read transcripts.
 
-use crate::http::paging::{AFTER, invalid_cursor};
 use super::{Context, FILTERS, agent, table, time, with_filters, zone, zoned};
 use crate::http::checks::Query;
 use crate::http::conversations::id_text;
 use crate::http::op::{Declare, Op, get};
+use crate::http::paging::{AFTER, invalid_cursor};
 use crate::http::request::Asked;
 use crate::http::{Api, checks, shape};
 use axum::Json;
@@ -132,7 +132,8 @@ async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Response, Prob
             (true, None) => file(calls),
             _ => {
                 let next = next.map(key_text);
-                Ok(Json(CallPage { calls: calls.collect(), next_cursor: next.clone(), next, current: context.is_current }).into_response())
+                Ok(Json(CallPage { calls: calls.collect(), next_cursor: next.clone(), next, current: context.is_current })
+                    .into_response())
             }
         })
     });

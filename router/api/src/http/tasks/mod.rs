@@ -225,7 +225,7 @@ fn changed(contact: ContactId, conversation: ConversationId, warnings: Vec<Warni
 /// Where an input goes.
 type Target = (AccountId, ConversationId, CustomerId);
 
-/// Logs a platform's command, unless some node could not read it.
+/// Logs a platform's command.
 async fn log_task(
     ready: &Ready,
     tenant: TenantId,
@@ -242,12 +242,6 @@ async fn log_task(
     };
     let mut task = Task::new(action, key.fingerprint(&ready.body)).with_data(reference, body.as_bytes());
     (task.starts_at, task.timeout, task.expected_n) = (times.starts_at, times.timeout, expected_n);
-    let needed = task.since();
-    if ready.api.node(tenant).logic_version(tenant).await.map_err(|error| Problem::of_port(&error))? < needed {
-        let detail =
-            format!("this request needs version {needed} of the routing logic: start or upgrade every node of the cluster");
-        return Err(Problem::of("busy", detail).after(Millis(1_000)));
-    }
     log(&ready.api, tenant, key, target, InboundAct::Task(task)).await
 }
 

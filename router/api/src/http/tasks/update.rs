@@ -18,7 +18,6 @@ use axum::response::Response;
 use serde_json::{Map, Value};
 use tidegate_core::{ConversationView, OwnerRole};
 use tidegate_http::Problem;
-use tidegate_model::internal::since;
 use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::port::Ingress as _;
 use tidegate_model::task::TaskAction;
@@ -121,8 +120,7 @@ impl Update {
         }
         let (skills, mut warnings) = routing.keep_skills(api, tenant).await?;
         warnings.extend(warning);
-        let version = api.node(tenant).logic_version(tenant).await.map_err(|error| Problem::of_port(&error))?;
-        let is_guarded = is_merge || (version >= since::TASK_TIMES && (self.agent.is_some() || self.condition.is_given()));
+        let is_guarded = is_merge || self.agent.is_some() || self.condition.is_given();
         let action = TaskAction::Update { contact, queue: routing.queue, class: routing.class, skills };
         let (target, expected_n) = ((view.account, view.conversation, view.customer), is_guarded.then_some(view.n));
         match log_task(ready, tenant, key, target, (action, &data), (Times::default(), expected_n)).await? {

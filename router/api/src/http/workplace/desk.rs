@@ -21,7 +21,7 @@ use serde::Serialize;
 use tidegate_cluster::Desks;
 use tidegate_history::Search;
 use tidegate_http::Problem;
-use tidegate_model::annotation::{self, ANNOTATIONS_SINCE, Annotation};
+use tidegate_model::annotation::{self, Annotation};
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::output::{Outcome, Presence};
@@ -242,9 +242,6 @@ async fn tag(Path(conversation): Path<String>, desk: Desk, headers: HeaderMap, b
     };
     let ((conversation, account), node) = (desk.served(&conversation).await?, desk.api.node(desk.tenant));
     let account = account.ok_or_else(|| Problem::of("foreign-conversation", "the conversation has closed"))?;
-    if node.logic_version(desk.tenant).await.map_err(port)? < ANNOTATIONS_SINCE {
-        return Err(Problem::of("contradictory", "tags need every node of the cluster to be upgraded"));
-    }
     let mut random = [0; 16];
     getrandom::fill(&mut random).map_err(|_| Problem::internal("the system's random number generator failed"))?;
     let (event, act) =

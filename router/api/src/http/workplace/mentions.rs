@@ -3,7 +3,6 @@
 //! An agent's mentions are one replicated document, [`Stored`]. It holds only ids, and a note's text is read from the transcript, so
 //! erasure and retention apply. A change of the document changes the version of the agent's list "mine", which wakes their desk.
 
-use crate::http::paging::AFTER;
 use super::desk::{Desk, declare};
 use super::live::{self, Person};
 use super::{BODY_BYTES_MAX, port};
@@ -12,6 +11,7 @@ use crate::http::conversations::{PAGE_MAX, id_text};
 use crate::http::errors::to_problem;
 use crate::http::json::Fields;
 use crate::http::op::{Declare, Op, get, put};
+use crate::http::paging::AFTER;
 use crate::http::transcripts::{self, TranscriptPage};
 use crate::http::{Api, checks, shape, summaries};
 use axum::Json;

@@ -244,17 +244,6 @@ async fn templates(asked: Asked) -> Result<Json<TenantTemplateList>, Problem> {
     Ok(Json(TenantTemplateList { templates: shown.into() }))
 }
 
-async fn check_every_node_is_upgraded(api: &Api, tenant: TenantId) -> Result<(), Problem> {
-    if api.people().supports_lifecycle(tenant).await.map_err(to_problem)? {
-        return Ok(());
-    }
-    let version = since::DELETION;
-    Err(Problem::of(
-        "contradictory",
-        format!("suspending and deleting tenants needs routing logic version {version}; upgrade every node"),
-    ))
-}
-
 async fn suspend(Path(tenant): Path<String>, sent: Sent) -> Result<Response, Problem> {
     set_suspended(&tenant, sent, true).await
 }
@@ -268,7 +257,6 @@ async fn set_suspended(tenant: &str, sent: Sent, is_suspended: bool) -> Result<R
     let (id, ready) = sent.json_at(tenant, BODY_BYTES_MAX).await?;
     let change = async {
         Fields::read(&ready.body)?.end()?;
-        check_every_node_is_upgraded(&ready.api, id).await?;
         ready.api.people().set_suspended(id, is_suspended).await.map_err(to_problem)?;
         Ok(Answer::of(StatusCode::OK, &row(&ready.api, id).await))
     };
@@ -310,9 +298,6 @@ async fn remove(Path(tenant): Path<String>, sent: Sent) -> Result<(StatusCode, J
     // A body suggests that the caller meant to delete less than the whole tenant.
     if !ready.body.is_empty() {
         Fields::read(&ready.body)?.end()?;
-    }
-    if ready.api.people().deletion(id).is_none() && !ready.api.people().is_missing(id) {
-        check_every_node_is_upgraded(&ready.api, id).await?;
     }
     ready.api.people().request_deletion(id).await.map_err(to_problem)?;
     Ok((StatusCode::ACCEPTED, progress(&ready.api, id)?))
