@@ -21,8 +21,6 @@ pub mod close {
     pub const POLICY: u16 = 1008;
     /// A message past the limit.
     pub const TOO_BIG: u16 = 1009;
-    /// A fault of ours.
-    pub const INTERNAL: u16 = 1011;
     /// This node is going down.
     pub const RESTART: u16 = 1012;
     /// Too slow, or no place: try again later.

@@ -22,14 +22,6 @@ pub struct Object<'a> {
     known: Vec<&'static str>,
 }
 
-/// Longest nesting of brackets outside strings, counted in one pass; stops counting past `max`.
-///
-/// # Errors
-/// When the text nests deeper than `max`.
-pub fn check_depth(bytes: &[u8], max: usize) -> Result<(), Problem> {
-    json::measure(bytes, max, usize::MAX).map_err(|_| Problem::malformed(format!("nested deeper than {max}")))
-}
-
 impl<'a> Object<'a> {
     /// Reads an object.
     ///

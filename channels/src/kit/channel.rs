@@ -316,13 +316,13 @@ impl Inner {
         };
         let (steps, mut next) = (self.machine.media_steps(), String::new());
         for step in 1..steps {
-            let call = self.machine.media_call_with(step - 1, key, &next, &token).ok_or(CopyError::Gone)?;
+            let call = self.machine.media_call(step - 1, key, &next, &token).ok_or(CopyError::Gone)?;
             let answered = self.ask(call).await.map_err(later)?;
             let found = self.machine.media_next(step - 1, answered.status.as_u16(), &answered.headers, &answered.body);
             next = found.ok_or_else(|| self.copy_error(&answered, &token))?;
         }
         let last = steps.checked_sub(1).ok_or(CopyError::Gone)?;
-        let call = self.machine.media_call_with(last, key, &next, &token).ok_or(CopyError::Gone)?;
+        let call = self.machine.media_call(last, key, &next, &token).ok_or(CopyError::Gone)?;
         let mut response = self.caller.open(request(call).map_err(later)?).await.map_err(later)?;
         if response.status().is_redirection() {
             let location = response.headers().get(header::LOCATION).and_then(|location| location.to_str().ok());

@@ -150,19 +150,14 @@ impl Machine {
         self.profile().media.len()
     }
 
-    /// One of these calls; `next` is what the answer before left. Nothing when it would lead where the profile does not say.
-    pub fn media_call(&self, step: usize, media: &str, next: &str) -> Option<ApiRequest> {
-        self.media_call_with(step, media, next, "")
-    }
-
     /// Whether a call for a file needs an access token.
     pub(super) fn media_needs_token(&self) -> bool {
         let token = super::template::Source::Word("token".to_owned());
         self.profile().media.iter().any(|step| step.call.has(&token))
     }
 
-    /// As [`Self::media_call`], with a value for `{token}`.
-    pub(super) fn media_call_with(&self, step: usize, media: &str, next: &str, token: &str) -> Option<ApiRequest> {
+    /// One of these calls; `next` is what the answer before left. Nothing when it would lead where the profile does not say.
+    pub fn media_call(&self, step: usize, media: &str, next: &str, token: &str) -> Option<ApiRequest> {
         let step = self.profile().media.get(step)?;
         let words = [("media", media), ("next", next), ("token", token)];
         let call = step.call.fill(&Scope { words: &words, ..Scope::of(self.account()) })?;

@@ -15,7 +15,6 @@ use crate::verified::{UNION_ID, VerifiedCustomer};
 use parking_lot::Mutex;
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use tidegate_model::annotation::{Annotation, Profile};
 use tidegate_model::internal::Fact;
 use tidegate_model::internal::unavailable::{TRY_LATER, is_placeholder};
@@ -168,6 +167,25 @@ impl Table {
 #[derive(Default)]
 pub struct Peers {
     table: Mutex<Table>,
+}
+
+impl Peers {
+    /// A customer did something at `at_s`, by the provider's clock. What is older than his last word changes nothing: a repeated
+    /// callback gives no new allowance.
+    pub fn heard(&self, conversation: ConversationId, address: &str, did: Did, allowance: Allowance, at_s: u64) {
+        let mut table = self.table.lock();
+        let known = table.peers.get(&conversation).cloned();
+        let mut peer = known.unwrap_or_else(|| Peer { address: Arc::from(address), ..Peer::default() });
+        if *peer.address != *address {
+            (peer.address, peer.is_logged, peer.is_known) = (Arc::from(address), false, false);
+        }
+        peer.is_recalled |= did == Did::Spoke;
+        let grant = if did == Did::Spoke { &mut peer.spoke } else { &mut peer.came };
+        if at_s > grant.since_s {
+            *grant = Grant { since_s: at_s, until_s: at_s.saturating_add(allowance.within_s), left: allowance.messages };
+        }
+        table.insert(conversation, peer);
+    }
 
     /// Forgets the customers of conversations whose keys are destroyed. The address of one who returns is logged again.
     pub(crate) fn forget(&self, conversations: &[ConversationId]) {
@@ -233,7 +251,7 @@ pub struct Peers {
         self.change(conversation, |peer| peer.taps.iter().find(|(own, _)| *own == event).map(|(_, tap)| *tap))?
     }
 
-    /// Says what an event of a customer who was just heard is. [`super::Event`] is released, and cannot carry that.
+    /// Says what an event of a customer who was just heard is.
     pub(crate) fn set_fact(&self, conversation: ConversationId, event: EventId, fact: Fact) {
         self.change(conversation, |peer| {
             peer.facts.truncate(FACTS_MAX - 1);

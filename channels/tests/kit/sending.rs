@@ -123,7 +123,7 @@ fn a_token_is_fetched_where_one_is_needed() {
 #[test]
 fn files_are_fetched_where_the_profile_says_and_nowhere_else() {
     let telegram = Rig::new("telegram").machine;
-    let url = |step, media, next| telegram.media_call(step, media, next).map(|call| call.url);
+    let url = |step, media, next| telegram.media_call(step, media, next, "").map(|call| call.url);
     assert_eq!(telegram.media_steps(), 2);
     assert_eq!(url(0, "a/b", "").as_deref(), Some("http://provider.example/botbot_token-of-the-tests/getFile?file_id=a%2Fb"));
     let answer = br#"{"ok":true,"result":{"file_path":"photos/1.jpg"}}"#;
@@ -132,10 +132,10 @@ fn files_are_fetched_where_the_profile_says_and_nowhere_else() {
     assert_eq!(url(1, "a", "photos/1.jpg").as_deref(), Some("http://provider.example/file/botbot_token-of-the-tests/photos/1.jpg"));
 
     let messenger = Rig::new("messenger").machine;
-    assert!(messenger.media_call(0, "https://scontent.xx.fbcdn.net/v/1.jpg?a=b", "").is_some());
+    assert!(messenger.media_call(0, "https://scontent.xx.fbcdn.net/v/1.jpg?a=b", "", "").is_some());
     for url in
         ["http://169.254.169.254/latest", "https://fbcdn.net.evil.example/", "https://evilfbcdn.net/", "file:///etc/passwd", ""]
     {
-        assert_eq!(messenger.media_call(0, url, ""), None, "{url}");
+        assert_eq!(messenger.media_call(0, url, "", ""), None, "{url}");
     }
 }

@@ -33,7 +33,6 @@ pub struct Engine {
     bind: IpAddr,
     advertised: IpAddr,
     inner: Option<IpAddr>,
-    dscp: u8,
     free: Free,
     total: usize,
     silence: Duration,
@@ -81,7 +80,7 @@ impl Engine {
         free.rotate_left(crate::random() as usize % total.max(1));
         let free = Arc::new(Mutex::new(free));
         let handle = runtime.handle().clone();
-        Ok(Self { runtime: Some(runtime), handle, bind, advertised, inner: None, dscp: DSCP_TELEPHONY, free, total, silence })
+        Ok(Self { runtime: Some(runtime), handle, bind, advertised, inner: None, free, total, silence })
     }
 
     /// Runs the rooms on the caller's runtime and by its clock, without threads of their own.
@@ -103,17 +102,10 @@ impl Engine {
         self
     }
 
-    /// Sets the class of service of our packets, from 0 to 63. The default is 46.
-    #[must_use]
-    pub fn with_dscp(mut self, dscp: u8) -> Self {
-        self.dscp = dscp;
-        self
-    }
-
     fn bind(&self, port: u16) -> io::Result<UdpSocket> {
         let socket = UdpSocket::bind((self.bind, port))?;
         socket.set_nonblocking(true)?;
-        let (options, class) = (socket2::SockRef::from(&socket), u32::from(self.dscp << 2));
+        let (options, class) = (socket2::SockRef::from(&socket), u32::from(DSCP_TELEPHONY << 2));
         // A dual-stack socket needs both.
         let _unmarked_audio_still_flows = (options.set_tos_v4(class), self.bind.is_ipv6().then(|| options.set_tclass_v6(class)));
         Ok(socket)
@@ -217,6 +209,6 @@ mod tests {
                 .map(|socket| socket2::SockRef::from(socket).tos_v4().expect("read"))
         };
         let engine = Engine::start(host, host, 61_000..=65_000, Duration::MAX).expect("threads");
-        assert_eq!([classes(&engine), classes(&engine.with_dscp(26))], [[0xb8; 2], [0x68; 2]]);
+        assert_eq!(classes(&engine), [0xb8; 2]);
     }
 }

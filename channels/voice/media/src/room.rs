@@ -190,11 +190,6 @@ impl Room {
         to.run(add).await;
     }
 
-    /// Follows the new description of a peer with plain G.711.
-    pub async fn set_remote(&self, id: LegId, remote: Remote) {
-        self.set_media(id, Agreement::of(remote)).await;
-    }
-
     /// Follows what was agreed with a SIP peer.
     pub async fn set_media(&self, id: LegId, agreement: Agreement) {
         self.with_stream(id, move |stream| stream.agree(agreement, now())).await;

@@ -140,8 +140,7 @@ struct Inner {
     features: OnceLock<Box<dyn removals::FeatureRecords>>,
     moves: OnceLock<Arc<dyn moves::TenantMoves>>,
     backups: OnceLock<Arc<dyn backups::Backups>>,
-    drills: OnceLock<Vec<TenantId>>,
-    /// Those whose quotas allow drills now.
+    /// The tenants whose quotas allow drills now.
     drills_allowed: Mutex<std::collections::BTreeSet<TenantId>>,
     history: OnceLock<history::Attached>,
     training: OnceLock<training::Training>,
@@ -197,7 +196,6 @@ impl Api {
             features: OnceLock::new(),
             moves: OnceLock::new(),
             backups: OnceLock::new(),
-            drills: OnceLock::new(),
             drills_allowed: Mutex::default(),
             history: OnceLock::new(),
             training: OnceLock::new(),
@@ -244,11 +242,6 @@ impl Api {
         self.people().attach_tokens(Arc::clone(&security.tokens), Arc::clone(&security.desk), security.audit.clone());
         let _ = self.inner.security.set(Arc::new(security));
         self
-    }
-
-    /// Shows these tenants as marked for drills in their metrics. Only the first call counts.
-    pub fn mark_for_drills(&self, tenants: impl IntoIterator<Item = TenantId>) {
-        self.inner.drills.get_or_init(|| tenants.into_iter().collect());
     }
 
     pub(crate) fn allow_drills(&self, tenant: TenantId, is_allowed: bool) {

@@ -3,7 +3,7 @@
 //! A command is the same input that the desk's protocol sends; its id is derived from the Idempotency-Key, and the tenant machine
 //! keeps the outcomes of a seat's last sixteen commands, over restarts too. What a seat is offered is read here or heard from
 //! the event stream. A seat driven over HTTP has no connection that could be cut, so it has no lease, and stays signed in
-//! over restarts. Before version 10 of the routing logic, it has one lease after a restart in which to sign in again.
+//! over restarts.
 
 use super::Api;
 use super::agents::{Filter, PARAMETERS};

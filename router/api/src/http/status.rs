@@ -63,8 +63,7 @@ pub(super) async fn metrics(asked: Asked) -> Result<Response, Problem> {
 pub(super) async fn tenant_metrics(Path(id): Path<String>, asked: Asked) -> Result<Json<Value>, Problem> {
     let (id, _) = asked.read_at(&id, &[])?;
     let mut shown = tenant(asked.api.node(id), id, Instant::now() + GLANCE).await;
-    let is_marked = asked.api.inner.drills.get().is_some_and(|marked| marked.contains(&id));
-    shown["drills"] = json!(is_marked || asked.api.inner.drills_allowed.lock().contains(&id));
+    shown["drills"] = json!(asked.api.inner.drills_allowed.lock().contains(&id));
     Ok(Json(shown))
 }
 
