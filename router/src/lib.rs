@@ -69,9 +69,9 @@ pub use tidegate_api::{explain, http, metrics};
 pub use tidegate_cell::{cell, gauge, log_time, primitive, transcript};
 pub use tidegate_cluster as cluster;
 pub use tidegate_embed as embed;
-pub use tidegate_node::{actors, actors as live, admission, behaviour, blobs, node, queue_position, queue_position as standing};
-pub use tidegate_node::{statistics, statistics as tally, traces, webhook};
-pub use tidegate_store::{audit, documents, events, files, keys, notes, replicated, replicated as depot};
+pub use tidegate_node::{actors, admission, behaviour, blobs, node, queue_position};
+pub use tidegate_node::{statistics, traces, webhook};
+pub use tidegate_store::{audit, documents, events, files, keys, notes, replicated};
 
 /// Roles, tokens and single sign-on.
 pub mod auth {
@@ -92,7 +92,7 @@ pub mod internal {
     pub mod restore {
         pub use tidegate_cell::internal::{Restore, logged_conversations, set_author, snapshot_time};
         pub use tidegate_cluster::internal::is_member;
-        pub use tidegate_node::internal::EventJump;
+        pub use tidegate_node::actors::EventJump;
     }
 
     /// Backups.
@@ -112,7 +112,6 @@ pub mod internal {
     }
 
     pub use tidegate_api::internal::ai_replay;
-    pub use tidegate_api::internal::explanation_with_levels;
     pub use tidegate_api::internal::knowledge;
     pub use tidegate_api::internal::mount;
     pub use tidegate_api::internal::shards;
@@ -127,11 +126,9 @@ pub mod internal {
     pub use tidegate_api::internal::{Mail, Mailbox, Mailer, attach_mailer, base_url, notify_absent_agents};
     pub use tidegate_api::internal::{allow_drills, declared, resources, server_api};
     pub use tidegate_api::internal::{enforce_blocks, first_administrator_code};
-    pub use tidegate_cell::internal::{CellBuilder, policy_hashes};
-    pub use tidegate_cell::internal::{WholeExplanation, explain_log_whole};
-    pub use tidegate_cluster::internal::config_for_cell;
+    pub use tidegate_cell::internal::policy_hashes;
     pub use tidegate_cluster::internal::{Written, read_document_as_leader, relay_writes, write_document_as_leader};
-    pub use tidegate_node::internal::{NodeBuilder, ReadRights, Reader, can_reserve_conversations, grow_tenant, watch_desk};
+    pub use tidegate_node::internal::{ReadRights, Reader, can_reserve_conversations, grow_tenant, watch_desk};
     pub use tidegate_node::internal::{commit, is_any_blocked, set_commit};
     pub use tidegate_node::internal::{count_called, waiting_turn};
     pub use tidegate_node::internal::{create_tenant_in, has_contact, recall_statistics, report_sent_to, set_admission_share};

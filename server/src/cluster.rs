@@ -25,7 +25,7 @@ use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId, Wire, WireError};
 use tidegate_model::{Millis, NodeId};
 use tidegate_router::cluster::Transport;
-use tidegate_router::internal::NodeBuilder;
+use tidegate_router::node::NodeConfig;
 use tidegate_router::node::{Cells, NodeHandle};
 use tidegate_wire::{AllowList, Config, Identity, NodeWire};
 use tokio::runtime::{Builder, Handle, Runtime};
@@ -200,10 +200,10 @@ impl Service for OnRuntime {
 }
 
 /// Starts the node's cells on its transport; `dir` is its data directory.
-pub async fn join(membership: &Membership, link: &Link, cells: Vec<(NodeBuilder, RealDisk)>, dir: &Path) -> anyhow::Result<Cells> {
+pub async fn join(membership: &Membership, link: &Link, cells: Vec<(NodeConfig, RealDisk)>, dir: &Path) -> anyhow::Result<Cells> {
     let (first, _) = cells.first().context("a node without a cell")?;
     let nodes = membership.nodes.iter().map(|member| member.id).collect();
-    let mut cluster = tidegate_router::internal::config_for_cell(nodes, membership.me, entropy()?, first.cell());
+    let mut cluster = tidegate_router::cluster::ClusterConfig::new(nodes, membership.me, entropy()?, &first.cell);
     cluster.placement = Some(dir.join("placement"));
     cluster.decides = membership.decides;
     let joined = tidegate_listener::internal::join_cells(cells, cluster, link.carrier.clone()).await;

@@ -13,8 +13,9 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 use tidegate_journal::RealDisk;
 use tidegate_model::internal::ShardId;
+use tidegate_router::cell::CellConfig;
+use tidegate_router::cluster::ClusterConfig;
 use tidegate_router::internal::growth::{GrowthError, replicate_hooks, replicate_log, replicate_notes, share_keys};
-use tidegate_router::internal::{CellBuilder, config_for_cell};
 
 const UNFINISHED: &str = "converted.tmp";
 const LOG: &str = "cluster";
@@ -23,7 +24,7 @@ const NOTES: &str = "accounts";
 const WEBHOOKS: &str = "webhooks";
 
 /// Converts `dir` if it is a standalone node's. `cell` is the configuration of its first cell.
-pub(crate) async fn convert(dir: &Path, membership: &Membership, link: &Link, cell: &CellBuilder) -> anyhow::Result<()> {
+pub(crate) async fn convert(dir: &Path, membership: &Membership, link: &Link, cell: &CellConfig) -> anyhow::Result<()> {
     let shown = dir.display();
     if !dir.join(CONVERTED).exists() {
         if !inventory::has_file(dir, "wal-") || dir.join(LOG).exists() {
@@ -54,14 +55,14 @@ pub(crate) async fn convert(dir: &Path, membership: &Membership, link: &Link, ce
     put_in_place(dir).with_context(|| format!("the conversion of {shown} did not finish; start the node again"))
 }
 
-async fn write(dir: &Path, to: &Path, membership: &Membership, cell: &CellBuilder) -> Result<(), GrowthError> {
+async fn write(dir: &Path, to: &Path, membership: &Membership, cell: &CellConfig) -> Result<(), GrowthError> {
     // Its lock refuses a node that still runs.
     let log = RealDisk::open(dir)?;
     remove(to)?;
     for part in [LOG, KEYS] {
         DirBuilder::new().recursive(true).mode(0o700).create(to.join(part))?;
     }
-    let config = config_for_cell(Vec::new(), membership.me, cluster::entropy()?, cell).log;
+    let config = ClusterConfig::new(Vec::new(), membership.me, cluster::entropy()?, cell).log;
     replicate_log(log.clone(), RealDisk::open(to.join(LOG))?, &config)?;
     if dir.join(KEYS).is_dir() {
         share_keys(&RealDisk::open(dir.join(KEYS))?, &RealDisk::open(to.join(KEYS))?)?;

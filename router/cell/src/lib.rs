@@ -7,7 +7,6 @@
 #![forbid(unsafe_code)]
 
 pub mod cell;
-mod compat;
 pub mod gauge;
 pub mod log_time;
 mod ports;
@@ -17,19 +16,9 @@ pub mod transcript;
 /// Shared with Tidegate's other crates, and not part of the interface.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::cell::config::CellBuilder;
-    pub use crate::cell::explain::{WholeExplanation, explain_log_whole};
     pub use crate::cell::handle::logged_conversations;
     pub use crate::cell::handle::{policy_hashes, submit_in_term};
     pub use crate::cell::prepare::Lookup;
     pub use crate::cell::restore::Restore;
     pub use crate::cell::snapshots::{relocate_snapshot, set_author, snapshot_time};
-
-    /// As [`crate::cell::CellHandle::explain`], with the agents' levels.
-    pub async fn explain_whole(
-        cell: &crate::cell::CellHandle,
-        ask: crate::cell::Ask,
-    ) -> Result<WholeExplanation, crate::cell::ExplainError> {
-        cell.explain_whole(ask).await
-    }
 }

@@ -9,8 +9,8 @@ use super::{Cluster, HAND_OVER};
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
+use tidegate_cell::cell::CellConfig;
 use tidegate_cell::cell::Retain;
-use tidegate_cell::internal::CellBuilder;
 use tidegate_core::Abode;
 use tidegate_journal::Position;
 use tidegate_model::NodeId;
@@ -69,10 +69,10 @@ pub async fn spread(all: Vec<Cluster>) {
 }
 
 /// Segments of the common log after which every cell makes a snapshot; nothing when all of the log is kept.
-pub fn round(config: &CellBuilder) -> Option<u64> {
-    let Retain::Bytes(kept) = config.retain() else { return None };
+pub fn round(config: &CellConfig) -> Option<u64> {
+    let Retain::Bytes(kept) = config.retain else { return None };
     // The log is needed from the older of two snapshots on.
-    Some((kept / 2).max(config.snapshot_bytes()).div_ceil(u64::from(config.segment_bytes())))
+    Some((kept / 2).max(config.snapshot_bytes).div_ceil(u64::from(config.segment_bytes)))
 }
 
 /// Has each cell make a snapshot whenever the log has grown by a [`round`]. By its own count a quiet cell would make none for weeks, and

@@ -11,27 +11,7 @@ pub use crate::stores::transfer::{Differing, Feed, Listing, Transfer, catch_up_o
 pub use crate::stores::webhooks::{hooks_of, replicate_hooks};
 pub use crate::transfer::{Export, Residence, arrivals, follow_directory, was_only_in_first_shard};
 
-use crate::ClusterConfig;
-use tidegate_cell::cell::{ENTRY_BYTES_MAX, Retain};
-use tidegate_cell::internal::CellBuilder;
-use tidegate_core::SEM_VERSION;
 use tidegate_model::NodeId;
-
-/// As [`ClusterConfig::new`], for a cell's whole configuration.
-#[must_use]
-pub fn config_for_cell(nodes: Vec<NodeId>, me: NodeId, entropy: u64, cell: &CellBuilder) -> ClusterConfig {
-    let mut log = tidegate_replica::Config::new(me, entropy);
-    log.journal.segment_bytes = cell.segment_bytes();
-    log.journal.max_payload_bytes = (ENTRY_BYTES_MAX as u32).min(cell.segment_bytes() / 2);
-    log.retain = match cell.retain() {
-        Retain::All => tidegate_replica::Retain::All,
-        Retain::Bytes(bytes) => tidegate_replica::Retain::Bytes(bytes),
-    };
-    log.limits.parts = log.limits.parts.max(cell.batch_entries());
-    // A batch may be longer than it should by its last entry.
-    log.limits.record_bytes = log.limits.record_bytes.max(cell.batch_bytes() + 2 * ENTRY_BYTES_MAX);
-    ClusterConfig { nodes, log, decides: SEM_VERSION, placement: None }
-}
 
 /// Removes the notes and webhooks of deleted tenants from this node. Blocking.
 pub fn remove_notes_and_hooks(

@@ -18,7 +18,6 @@
 mod balance;
 mod catch_up;
 mod clock;
-mod compat;
 mod conditional;
 mod distance;
 mod forward;
@@ -86,8 +85,8 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-use tidegate_cell::cell::{CellHandle, CellSink, Intake, RecoveryReport, StartError};
-use tidegate_cell::internal::CellBuilder;
+use tidegate_cell::cell::{Cell, CellConfig, CellHandle, CellSink, ENTRY_BYTES_MAX, Intake, RecoveryReport, Retain, StartError};
+use tidegate_core::SEM_VERSION;
 use tidegate_journal::Disk;
 use tidegate_model::port::{PortError, TranscriptItem};
 use tidegate_model::wire::{Request, Service, ServiceId, Wire};
@@ -135,11 +134,30 @@ pub struct ClusterConfig {
     pub nodes: Vec<NodeId>,
     /// The replicated log.
     pub log: tidegate_replica::Config,
-    /// The newest version of the deciding code that this node may be asked to decide by ([`tidegate_core::SEM_VERSION`]). A smaller one holds
+    /// The newest version of the deciding code that this node may be asked to decide by ([`SEM_VERSION`]). A smaller one holds
     /// all nodes back, so that the release before can return.
     pub decides: u32,
     /// The file that records which tenant lives in which cell. Without it that is the caller's to keep the same, everywhere and for ever.
     pub placement: Option<PathBuf>,
+}
+
+impl ClusterConfig {
+    /// The place of node `me`, with a log that fits the cell: its segments, its retention, its longest batches. `entropy` is another number at
+    /// each start.
+    #[must_use]
+    pub fn new(nodes: Vec<NodeId>, me: NodeId, entropy: u64, cell: &CellConfig) -> Self {
+        let mut log = tidegate_replica::Config::new(me, entropy);
+        log.journal.segment_bytes = cell.segment_bytes;
+        log.journal.max_payload_bytes = (ENTRY_BYTES_MAX as u32).min(cell.segment_bytes / 2);
+        log.retain = match cell.retain {
+            Retain::All => tidegate_replica::Retain::All,
+            Retain::Bytes(bytes) => tidegate_replica::Retain::Bytes(bytes),
+        };
+        log.limits.parts = log.limits.parts.max(cell.batch_entries);
+        // A batch may be longer than it should by its last entry.
+        log.limits.record_bytes = log.limits.record_bytes.max(cell.batch_bytes + 2 * ENTRY_BYTES_MAX);
+        Self { nodes, log, decides: SEM_VERSION, placement: None }
+    }
 }
 
 /// Why a node did not join its cluster.
@@ -421,20 +439,20 @@ impl Cluster {
     /// Starts the cell on the replicated log; blocks.
     pub fn start_cell<D: Disk + Clone>(
         &self,
-        config: CellBuilder,
+        mut config: CellConfig,
         disk: D,
         sink: Box<dyn CellSink>,
     ) -> Result<(CellHandle, RecoveryReport), StartError> {
         let Inner { me, site, group, clocks, .. } = &*self.inner;
-        let source = Arc::new(clock::Majority(Arc::clone(config.source()), Arc::clone(clocks)));
+        config.source = Arc::new(clock::Majority(Arc::clone(&config.source), Arc::clone(clocks)));
         let files = Arc::new(GroupFiles::new(group.clone(), site.log.files()));
         let log_files = Arc::clone(&files);
         let (place, runtime) = ((*me, group.clone(), Arc::clone(clocks)), site.consensus.clone());
         let cluster = Arc::downgrade(&self.inner);
-        config
-            .with_source(source)
-            .with_key_lookup(move |tenant, input| Self { inner: cluster.upgrade()? }.fetch_key_for(tenant, input))
-            .start_replica(*me, disk, sink, files, move |after| Ok(Box::new(Replicated::new(place, log_files, after, runtime)?)))
+        config.fetch_key = Some(Arc::new(move |tenant, input| Self { inner: cluster.upgrade()? }.fetch_key_for(tenant, input)));
+        Cell::start_replica(config, *me, disk, sink, files, move |after| {
+            Ok(Box::new(Replicated::new(place, log_files, after, runtime)?))
+        })
     }
 
     /// The cell and what stands around it are there: the node speaks to the others from now on.

@@ -7,6 +7,7 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use tidegate_cell::cell::Explained;
 use tidegate_core::explain::{Answer, Changed, ContactSaid, Explanation, Overtaken, SeatSaid, Why};
+use tidegate_core::internal::LevelsSeen;
 use tidegate_matcher::market::Change;
 use tidegate_model::output::Rescind;
 use tidegate_model::record::{Face, Terms};
@@ -169,17 +170,6 @@ struct Overtaking {
 }
 
 impl ContactExplanation {
-    /// As [`Self::new`], with the agents' levels.
-    pub(crate) fn with_levels(tenant: TenantId, whole: &tidegate_cell::internal::WholeExplanation) -> Self {
-        let mut all = Self::new(tenant, &whole.explained);
-        for (row, look) in all.looks.iter_mut().zip(&whole.explained.story.looks) {
-            for (candidate, said) in row.candidates.iter_mut().zip(&look.seats) {
-                candidate.level = whole.levels.get(&(look.at, look.queue.clone(), said.seat)).copied();
-            }
-        }
-        all
-    }
-
     /// The JSON shape of an explanation.
     pub fn new(tenant: TenantId, explained: &Explained) -> Self {
         let story = &explained.story;
@@ -188,7 +178,7 @@ impl ContactExplanation {
             contact: story.contact.0.to_string(),
             whole: explained.is_whole,
             asked_at_ms: story.asked_at.map(|at| at.0),
-            looks: story.looks.iter().map(look).collect(),
+            looks: story.looks.iter().map(|one| look(one, &explained.levels)).collect(),
             looks_total: story.looks_total,
             overtaken: story.overtaken.iter().map(overtaking).collect(),
             overtaken_total: story.overtaken_total,
@@ -210,7 +200,9 @@ const fn answer_slug(answer: Answer) -> &'static str {
     }
 }
 
-fn look(look: &Explanation) -> Look {
+fn look(look: &Explanation, levels: &LevelsSeen) -> Look {
+    let candidate =
+        |said: &SeatSaid| ConsideredSeat { level: levels.get(&(look.at, look.queue.clone(), said.seat)).copied(), ..seat(said) };
     Look {
         at_ms: look.at.0,
         seq: look.record.map(|record| record.seq.0),
@@ -232,7 +224,7 @@ fn look(look: &Explanation) -> Look {
         chosen: look.chosen.map(id),
         answer: look.answer.map(|(_, answer)| answer_slug(answer)),
         answered_at_ms: look.answer.map(|(at, _)| at.0),
-        candidates: look.seats.iter().map(seat).collect(),
+        candidates: look.seats.iter().map(candidate).collect(),
         candidates_total: look.able,
         refused: look.refused.iter().map(seat).collect(),
         refused_total: look.reasons.clone(),

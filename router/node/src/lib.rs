@@ -11,7 +11,6 @@ pub mod admission;
 pub mod behaviour;
 pub mod blobs;
 mod commit;
-mod compat;
 mod gauges;
 pub mod node;
 pub mod queue_position;
@@ -28,9 +27,7 @@ pub mod internal {
     pub use crate::commit::{commit, set_commit};
     pub use crate::node::archive::{ReadRights, Reader};
     pub use crate::node::blocking::{block_with, is_any_blocked};
-    pub use crate::node::builder::NodeBuilder;
     pub use crate::node::erase::{erase_conversation, tickets_in};
-    pub use crate::node::event_ids::EventJump;
     pub use crate::node::lifecycle::{recheck_connections, refuse_inactive_with};
     pub use crate::node::removal::{delete_state, remove_stored};
     pub use crate::node::seat_views::{separate_holders_with, watch_with_lists};

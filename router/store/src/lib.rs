@@ -7,7 +7,6 @@
 pub mod audit;
 pub mod auth;
 pub mod blobs;
-mod compat;
 pub mod documents;
 pub mod events;
 pub mod files;

@@ -8,8 +8,7 @@ use tidegate_model::input::{ContactRequest, FirstOwner, InboundAct, Input};
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Item, Output};
 use tidegate_model::{AccountId, ConversationId, Seq, Timestamp, codec};
-use tidegate_router::cell::{CellConfig, Follower, NoSink, Step, TenantSeed};
-use tidegate_router::internal::CellBuilder;
+use tidegate_router::cell::{Cell, CellConfig, Follower, NoSink, Step, TenantSeed};
 
 const BATCH: usize = 16;
 
@@ -45,8 +44,8 @@ impl Follower for Delayed {
 fn an_input_that_waited_for_its_turn_is_shown_with_its_content() {
     let (hand, delayed) = (Arc::new(Hand::default()), Arc::new(Delayed::default()));
     let tenants = vec![TenantSeed { id: TENANT, limits: Limits { fuel: 1, ..Limits::SMALL } }];
-    let builder = CellBuilder::from(CellConfig { tenants, batch_entries: BATCH, ..config(&hand) }).with_follower(delayed.clone());
-    let (cell, _) = builder.start(FaultyDisk::new(1), Box::new(NoSink)).unwrap();
+    let config = CellConfig { tenants, batch_entries: BATCH, follower: Some(delayed.clone()), ..config(&hand) };
+    let (cell, _) = Cell::start(config, FaultyDisk::new(1), Box::new(NoSink)).unwrap();
     bootstrap(&cell, TENANT);
     for id in 1..=200 {
         let begin = InboundAct::Begin { with: FirstOwner::Queue, request: ContactRequest::default() };

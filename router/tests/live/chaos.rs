@@ -14,8 +14,8 @@ use tidegate_model::name::ReasonName;
 use tidegate_model::output::{Item, Outcome};
 use tidegate_model::port::{BoxFuture, Ingress};
 use tidegate_model::time::Millis;
+use tidegate_router::actors::{Delivery, OutboxKey, Promise, PushAnswer, PushChannel, Victim};
 use tidegate_router::cell::{Passage, PassageTap};
-use tidegate_router::live::{Delivery, OutboxKey, Promise, PushAnswer, PushChannel, Victim};
 use tidegate_router::node::NodeHandle;
 use tokio::sync::Notify;
 
@@ -358,7 +358,7 @@ async fn a_failing_half_is_started_again_with_growing_pauses_and_costs_nobody_el
     let anna = Customer::new(&node, TENANT, WEB, 1);
     anna.begin().await;
     let (offer, _) = within("the offer", desk.offer()).await;
-    let seat = tidegate_router::live::SeatKey { tenant: TENANT, seat: desk.seat };
+    let seat = tidegate_router::actors::SeatKey { tenant: TENANT, seat: desk.seat };
     for round in 1..=12_u64 {
         let told = desk.state().notices.len();
         node.live().fail_seat(seat);

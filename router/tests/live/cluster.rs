@@ -16,12 +16,12 @@ use tidegate_model::input::{InboundAct, SeatAct};
 use tidegate_model::port::{BoxFuture, Ingress as _, PortError};
 use tidegate_model::time::Millis;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId, Wire, WireError};
+use tidegate_router::actors::{Delivery, OutboxKey, Promise, PushAnswer, PushChannel};
 use tidegate_router::auth::Tokens;
 use tidegate_router::cell::Retain;
 use tidegate_router::cluster::{ClusterConfig, Transport};
 use tidegate_router::documents::Documents;
 use tidegate_router::events::{EventNo, EventsConfig};
-use tidegate_router::live::{Delivery, OutboxKey, Promise, PushAnswer, PushChannel};
 use tidegate_router::node::{Node, NodeConfig, NodeHandle};
 use tokio::sync::{Notify, Semaphore};
 

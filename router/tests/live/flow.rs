@@ -9,7 +9,7 @@ use tidegate_model::ids::{ConversationId, SeatId, TenantId};
 use tidegate_model::input::{InboundAct, SeatAct};
 use tidegate_model::output::{Outcome, Presence, Refusal, SeatNotice};
 use tidegate_model::port::{Egress, Ingress, PortError, SeatPort};
-use tidegate_router::live::{ConversationKey, NOTICES_MAX, Party, SIGNALS_MAX, WATCHERS_MAX};
+use tidegate_router::actors::{ConversationKey, NOTICES_MAX, Party, SIGNALS_MAX, WATCHERS_MAX};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_contact_goes_from_its_first_event_to_the_end_of_wrap_up() {

@@ -13,7 +13,7 @@ use tidegate_model::output::Outcome;
 use tidegate_model::policy::AgentProfile;
 use tidegate_model::port::{BoxFuture, SeatPort};
 use tidegate_model::time::Millis;
-use tidegate_router::live::{Delivery, OutboxKey, Promise, PushAnswer, PushChannel};
+use tidegate_router::actors::{Delivery, OutboxKey, Promise, PushAnswer, PushChannel};
 use tidegate_router::node::{IfActive, Node, NodeConfig, NodeError, NodeHandle, PolicyText};
 
 async fn on_disk(directory: &Path, change: impl FnOnce(&mut NodeConfig)) -> Result<NodeHandle, NodeError> {

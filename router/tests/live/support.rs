@@ -14,8 +14,8 @@ use tidegate_model::name::{Level, ReasonName};
 use tidegate_model::output::{Outcome, SeatNotice};
 use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Requirement};
 use tidegate_model::port::{Egress, Ingress, PortError, SeatPort, SeatSink, Watch};
+use tidegate_router::actors::LiveConfig;
 use tidegate_router::cell::{CellConfig, MemoryLog};
-use tidegate_router::live::LiveConfig;
 use tidegate_router::node::{Node, NodeConfig, NodeHandle, PolicyText, TenantConfig};
 use tokio::sync::Notify;
 

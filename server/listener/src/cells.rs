@@ -5,25 +5,24 @@ use std::sync::Arc;
 use tidegate_journal::RealDisk;
 use tidegate_router::blobs::wall_clock;
 use tidegate_router::cluster::{ClusterConfig, Transport};
-use tidegate_router::internal::NodeBuilder;
 use tidegate_router::keys::{Keys, KeysError};
-use tidegate_router::node::{Cells, NodeError, NodeHandle};
+use tidegate_router::node::{Cells, Node, NodeConfig, NodeError, NodeHandle};
 use tokio::runtime::Handle;
 
 /// Starts the one cell of a standalone node, on the current runtime.
 #[inline(never)]
-pub fn start_cell(cell: NodeBuilder, disk: RealDisk) -> BoxFuture<'static, Result<NodeHandle, NodeError>> {
-    Box::pin(async move { cell.start(disk, &Handle::current()).await })
+pub fn start_cell(cell: NodeConfig, disk: RealDisk) -> BoxFuture<'static, Result<NodeHandle, NodeError>> {
+    Box::pin(async move { Node::start(cell, disk, &Handle::current()).await })
 }
 
 /// Starts the cells of a cluster's node, on the current runtime.
 #[inline(never)]
 pub fn join_cells(
-    cells: Vec<(NodeBuilder, RealDisk)>,
+    cells: Vec<(NodeConfig, RealDisk)>,
     cluster: ClusterConfig,
     transport: Arc<dyn Transport>,
 ) -> BoxFuture<'static, Result<Cells, NodeError>> {
-    Box::pin(async move { NodeBuilder::join_cells(cells, cluster, transport, &Handle::current()).await })
+    Box::pin(async move { Node::join_cells(cells, cluster, transport, &Handle::current()).await })
 }
 
 /// Opens a cell's keys, which the nodes of a cluster share. Blocking.

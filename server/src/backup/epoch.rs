@@ -18,8 +18,8 @@ use tidegate_history::internal::{has_live_writer, note_restore, note_start};
 use tidegate_model::internal::ShardId;
 use tidegate_model::{CellId, Seq, TenantId, Timestamp};
 use tidegate_router::documents::{Document, DocumentError, Documents};
-use tidegate_router::internal::NodeBuilder;
 use tidegate_router::internal::restore::{EventJump, Restore};
+use tidegate_router::node::NodeConfig;
 
 /// Stands in a restored data directory until its first start.
 const RESTORED: &str = "restored";
@@ -156,15 +156,10 @@ pub(crate) fn skipped_contacts(data_ms: u64, started_ms: u64) -> u32 {
 }
 
 /// Tells a cell of the restores so far.
-pub(crate) fn with_restores(
-    node: NodeBuilder,
-    cell: CellId,
-    documents: &Arc<Documents>,
-    directory: Option<&Directory>,
-) -> NodeBuilder {
+pub(crate) fn tell_of_restores(node: &mut NodeConfig, cell: CellId, documents: &Arc<Documents>, directory: Option<&Directory>) {
     let shard = directory.and_then(Directory::own).unwrap_or(ShardId::FIRST);
     let own = documents.list::<Restored>(NODE).into_iter().filter(|restored| restored.shard == shard);
-    let restore = own.max_by_key(|restored| restored.started_ms).and_then(|Restored { started_ms, from, .. }| {
+    node.cell.restore = own.max_by_key(|restored| restored.started_ms).and_then(|Restored { started_ms, from, .. }| {
         let rows = directory.map(Directory::tenants).unwrap_or_default().into_iter();
         // One that is moving may be on its way here.
         let elsewhere = rows.filter(|(_, entry)| entry.shard != shard && entry.state == State::Active);
@@ -177,7 +172,7 @@ pub(crate) fn with_restores(
     });
     let documents = Arc::clone(documents);
     let jumps = move || documents.list::<Restored>(NODE).iter().flat_map(Restored::event_jumps).collect();
-    node.map_cell(|cell| cell.with_restore(restore)).with_event_jumps(shard.global_cell(cell), jumps)
+    node.live.event_jumps = Some((shard.global_cell(cell), Arc::new(jumps)));
 }
 
 impl Restored {

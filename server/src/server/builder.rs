@@ -16,11 +16,11 @@ use tidegate_channels::channel::Channel;
 use tidegate_model::{CellId, Millis, TenantId};
 use tidegate_router::actors::LiveConfig;
 use tidegate_router::auth::Role;
-use tidegate_router::cell::PassageTap;
+use tidegate_router::cell::{CellConfig, PassageTap};
 use tidegate_router::events::EventsConfig;
 use tidegate_router::http::RateLimits;
-use tidegate_router::internal::{CellBuilder, NodeBuilder};
-use tidegate_router::log_time::ClockSource;
+use tidegate_router::log_time::{ClockSource, SystemClock};
+use tidegate_router::node::NodeConfig;
 use tidegate_router::webhook::WebhooksConfig;
 
 /// The most time between two batches of a busy log. Nobody on a network notices it, and it saves most syncs and wake-ups.
@@ -136,14 +136,14 @@ impl Builder {
             None => (None, secret::open(dir)?),
         };
         if let Some((membership, link)) = checked.cluster.as_ref().zip(link.as_ref()) {
-            crate::growth::convert(dir, membership, link, cell_of(&checked, dir, data_dir::FIRST, None).cell()).await?;
+            crate::growth::convert(dir, membership, link, &cell_of(&checked, dir, data_dir::FIRST, None).cell).await?;
         }
         let token_key = checked.cluster.is_none().then(|| secret::fingerprint(&secret));
         inventory::report(dir)?;
         let count = checked.cluster.as_ref().map_or(1, |cluster| cluster.cells);
-        let tapped = |node: NodeBuilder| match self.tap.clone() {
-            Some(tap) => node.map_cell(|cell| cell.with_passages(tap)),
-            None => node,
+        let tapped = |mut node: NodeConfig| {
+            node.cell.passages.clone_from(&self.tap);
+            node
         };
         let parts = Parts {
             listen: self.listen.unwrap_or_else(|| checked.listen.clone()),
@@ -199,7 +199,7 @@ impl Server {
 }
 
 /// What one cell is started with.
-fn cell_of(checked: &Checked, dir: &Path, cell: CellId, clock: Option<&Arc<dyn ClockSource>>) -> NodeBuilder {
+fn cell_of(checked: &Checked, dir: &Path, cell: CellId, clock: Option<&Arc<dyn ClockSource>>) -> NodeConfig {
     let dir = data_dir::of(dir, cell);
     let (tenants, prefault_bytes) = (super::provision::seeds(checked, cell), super::provision::prefault_bytes(checked, cell));
     let events = EventsConfig {
@@ -209,18 +209,24 @@ fn cell_of(checked: &Checked, dir: &Path, cell: CellId, clock: Option<&Arc<dyn C
         ..EventsConfig::new(dir.join("events"))
     };
     let webhooks = WebhooksConfig { allow_inside: checked.webhooks.allow_inside, ..WebhooksConfig::new(dir.join("webhooks")) };
-    let cell = CellBuilder::default()
-        .with_segment_bytes(checked.segment_bytes)
-        .with_retain(checked.retain)
-        .with_prefault_bytes(prefault_bytes)
-        .with_company(BATCH_SPACING)
-        .with_replicated_spacing(checked.cluster.as_ref().map(|cluster| cluster.batch_spacing));
-    let source = super::clock::Believed(clock.unwrap_or(cell.source()).clone(), checked.max_downtime);
-    NodeBuilder::new(name_of(checked), cell.with_source(Arc::new(source)), tenants)
-        .with_live(LiveConfig { idle_after: ACTOR_IDLE, ..LiveConfig::default() })
-        .with_policy_texts(dir.join("policies"))
-        .with_events(events, webhooks)
-        .with_traces(checked.traces.clone())
+    let clock = clock.cloned().unwrap_or_else(|| Arc::new(SystemClock::new()));
+    let cell = CellConfig {
+        segment_bytes: checked.segment_bytes,
+        retain: checked.retain,
+        prefault_bytes,
+        company: BATCH_SPACING,
+        replicated_spacing: checked.cluster.as_ref().map(|cluster| cluster.batch_spacing),
+        source: Arc::new(super::clock::Believed(clock, checked.max_downtime)),
+        ..CellConfig::default()
+    };
+    NodeConfig {
+        live: LiveConfig { idle_after: ACTOR_IDLE, ..LiveConfig::default() },
+        policy_texts: Some(dir.join("policies")),
+        events: Some(events),
+        webhooks: Some(webhooks),
+        traces: checked.traces.clone(),
+        ..NodeConfig::new(name_of(checked), cell, tenants)
+    }
 }
 
 /// The node's name in status and metrics.

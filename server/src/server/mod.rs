@@ -60,8 +60,8 @@ use tidegate_router::auth::{AdminGrant, Admins, Provider, Role, Tokens};
 use tidegate_router::blobs::{self, BlobLimits, Files, FilesByCell, Tree};
 use tidegate_router::documents::Documents;
 use tidegate_router::http::{self, Security, SignIn};
-use tidegate_router::internal::{NodeBuilder, server_api};
-use tidegate_router::node::{Cells, TenantConfig};
+use tidegate_router::internal::server_api;
+use tidegate_router::node::{Cells, NodeConfig, TenantConfig};
 use tidegate_services::internal::Features;
 use tidegate_tools::internal::FileTools;
 use tokio::sync::{Notify, oneshot};
@@ -81,7 +81,7 @@ pub struct Parts {
     /// Address to listen on.
     pub listen: String,
     /// The node's cells, the first one first; one without a cluster.
-    pub cells: Vec<NodeBuilder>,
+    pub cells: Vec<NodeConfig>,
     /// Its place among others, if it has one.
     pub cluster: Option<Membership>,
     /// Whether what people say is stored under keys, which lie beside the log.
@@ -201,11 +201,11 @@ impl Server {
         dir: &Path,
         FileTables { tools, tables, bounds, storage, disk_share, knowledge, forms }: FileTables,
     ) -> anyhow::Result<(Self, Starting)> {
-        let Parts { listen, cells, cluster, ai, reviews, secret, file, .. } = parts;
+        let Parts { listen, mut cells, cluster, ai, reviews, secret, file, .. } = parts;
         let monitor = JobMonitor::new(wall_ms);
         let jobs = JobRunner::new(&monitor);
         let mut followers: Vec<Arc<dyn Follower>> = Vec::new();
-        let configured: Vec<TenantConfig> = cells.iter().flat_map(|cell| cell.tenants().to_vec()).collect();
+        let configured: Vec<TenantConfig> = cells.iter().flat_map(|cell| cell.tenants.clone()).collect();
         // First: the log holds a descriptor for each of its segments.
         listener::raise_open_file_limit();
         let names = NameTable::new(names_of(&configured));
@@ -221,8 +221,9 @@ impl Server {
         }
         epoch::begin_epoch(dir, &documents, cluster.as_ref().and_then(|own| own.shard).unwrap_or_default())?;
         epoch::take_over(dir)?;
-        let with_restores = |(cell, node)| epoch::with_restores(node, CellId(cell), &documents, directory.as_deref());
-        let cells: Vec<NodeBuilder> = (1..).zip(cells).map(with_restores).collect();
+        for (cell, node) in (1..).zip(&mut cells) {
+            epoch::tell_of_restores(node, CellId(cell), &documents, directory.as_deref());
+        }
         let epoch = epoch::token_epoch(&documents);
         let declared = Declared::new(&parts.accounts, &ai, &reviews, &tables, bounds).with_tools(&tools);
         let declared = declared.with_documents(&knowledge, &tables);
@@ -234,7 +235,7 @@ impl Server {
         let (accounts, machines) = (catalogue.accounts(), catalogue.ai_seats());
         let ai = provision::local_ai(ai, directory.as_deref());
         let for_people = |tenant| classes_for_people(tenant, &accounts);
-        let leaves_asides = cells.iter().all(NodeBuilder::has_events);
+        let leaves_asides = cells.iter().all(|cell| cell.events.is_some());
         let built_in = tidegate_ai_agents::internal::BuiltInModel::of(dir);
         let ai = Agents::new(&ai, &for_people, &documents, &names, built_in, leaves_asides, &jobs).await;
         let guard = security(dir, &secret)?;
@@ -248,8 +249,9 @@ impl Server {
         history.join_shard(directory.clone());
         let naming = Names::new(Arc::clone(&names));
         let (catching_up, caught_up) = tokio::sync::watch::channel(cluster.is_none());
-        let cells =
-            cells.into_iter().map(|cell| cell.with_withholding(crate::deletion::may_be_deleted(&documents, &caught_up))).collect();
+        for cell in &mut cells {
+            cell.live.withhold = Some(Arc::new(crate::deletion::may_be_deleted(&documents, &caught_up)));
+        }
         let cells =
             start_cells(cells, cluster.as_ref().zip(wire.as_ref()), parts.sealed, dir, &history, &naming, &documents).await?;
         let forwarder = shards.clone().map(|shards| forwarding::start(shards, cells.first().gauges()));
@@ -641,7 +643,7 @@ impl Server {
 
 /// Starts the cells, each in its directory.
 async fn start_cells(
-    configs: Vec<NodeBuilder>,
+    configs: Vec<NodeConfig>,
     membership: Option<(&Membership, &cluster::Link)>,
     sealed: bool,
     dir: &Path,
@@ -650,7 +652,7 @@ async fn start_cells(
     documents: &Arc<Documents>,
 ) -> anyhow::Result<Cells> {
     let mut cells = Vec::new();
-    for ((cell, config), follower) in (1..).map(CellId).zip(configs).zip(history.history.followers()) {
+    for ((cell, mut config), follower) in (1..).map(CellId).zip(configs).zip(history.history.followers()) {
         let home = data_dir::of(dir, cell);
         std::fs::create_dir_all(&home).with_context(|| format!("{} cannot be created", home.display()))?;
         let log = cluster::log_directory(&home, membership.is_some())?;
@@ -660,7 +662,9 @@ async fn start_cells(
             keys.on_destroy(history.on_destroy());
             tidegate_router::internal::know_deleted_tenants(keys, crate::deletion::is_deleted(documents));
         }
-        cells.push((config.with_keys(keys).map_cell(|cell| cell.with_follower(names.before(follower))), disk));
+        config.keys = keys;
+        config.cell.follower = Some(names.before(follower));
+        cells.push((config, disk));
     }
     if let Some((membership, link)) = membership {
         return cluster::join(membership, link, cells, dir).await;

@@ -16,12 +16,12 @@ use tidegate_model::port::{ERASED, PortError};
 use tidegate_model::wire::{Request, Service, ServiceId, Wire, WireError};
 use tidegate_model::{Millis, NodeId, TenantId};
 use tidegate_replica::Stopped;
-use tidegate_router::cell::{Retain, Sealer};
-use tidegate_router::cluster::Transport;
+use tidegate_router::actors::LiveConfig;
+use tidegate_router::cell::{CellConfig, Retain, Sealer};
+use tidegate_router::cluster::{ClusterConfig, Transport};
 use tidegate_router::internal::restore::logged_conversations;
-use tidegate_router::internal::{CellBuilder, NodeBuilder, config_for_cell};
 use tidegate_router::keys::Keys;
-use tidegate_router::node::{Cells, NodeHandle};
+use tidegate_router::node::{Cells, NodeConfig, NodeHandle};
 
 /// What a restored copy has of one tenant, as far back as its log goes.
 #[derive(Debug, Default, Serialize)]
@@ -86,14 +86,17 @@ pub fn rehearse<'a>(dir: &'a Path, checked: Option<&'a Checked>) -> BoxFuture<'a
 
 /// Without keys, so that transcripts give messages as they are stored.
 async fn start(homes: &[std::path::PathBuf], is_member: bool) -> anyhow::Result<Cells> {
-    let cell = || CellBuilder::default().with_retain(Retain::All);
-    let node = || NodeBuilder::new("rehearsal".to_owned(), cell(), Vec::new()).with_withholding(|_| true);
+    let cell = || CellConfig { retain: Retain::All, ..CellConfig::default() };
+    let node = || NodeConfig {
+        live: LiveConfig { withhold: Some(Arc::new(|_| true)), ..LiveConfig::default() },
+        ..NodeConfig::new("rehearsal".to_owned(), cell(), Vec::new())
+    };
     if !is_member {
         return Ok(tidegate_listener::internal::start_cell(node(), RealDisk::open(&homes[0])?).await?.into());
     }
     let me = Stopped::open(RealDisk::beside(homes[0].join("cluster"))?)?.context("this is not the log of a cluster node")?.node();
     let cells = homes.iter().map(|home| Ok((node(), RealDisk::open(&cluster::log_directory(home, true)?)?)));
-    let config = config_for_cell(vec![me], me, cluster::entropy()?, &cell());
+    let config = ClusterConfig::new(vec![me], me, cluster::entropy()?, &cell());
     let cells = tidegate_listener::internal::join_cells(cells.collect::<anyhow::Result<_>>()?, config, Arc::new(Nowhere)).await?;
     // A replica leads once it has applied its whole log.
     for node in cells.all() {

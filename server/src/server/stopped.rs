@@ -27,12 +27,12 @@ use tidegate_model::{AccountId, TenantId, Timestamp};
 use tidegate_router::actors::OutboxKey;
 use tidegate_router::audit::Actor;
 use tidegate_router::blobs::{BlobLimits, FilesByCell};
-use tidegate_router::cell::Retain;
+use tidegate_router::cell::{CellConfig, Retain};
 use tidegate_router::http::{Api, Problem, Workplace};
-use tidegate_router::internal::{CellBuilder, Erasure, NodeBuilder, Subject, erase_customer, know_deleted_tenants};
+use tidegate_router::internal::{Erasure, Subject, erase_customer, know_deleted_tenants};
 use tidegate_router::keys::Keys;
 use tidegate_router::log_time::{ClockSource, SystemClock};
-use tidegate_router::node::Cells;
+use tidegate_router::node::{Cells, NodeConfig};
 use tidegate_services::internal::{Context, Features, Senders};
 
 /// A node that runs only to erase.
@@ -76,10 +76,12 @@ async fn open(dir: &Path, disk: RealDisk, keys: Keys) -> anyhow::Result<StoppedN
     let documents = crate::records::open(dir, true)?;
     know_deleted_tenants(&keys, deletion::is_deleted(&documents));
     let unnoted = note_erasures_for_the_history(dir, &keys);
-    let cell = CellBuilder::default().with_retain(Retain::All).with_source(Arc::new(WithoutDowntime(SystemClock::new())));
-    let node = NodeBuilder::new("tidegate".to_owned(), cell, Vec::new()).with_keys(Some(keys)).with_withholding(|_| true);
+    let cell = CellConfig { retain: Retain::All, source: Arc::new(WithoutDowntime(SystemClock::new())), ..CellConfig::default() };
+    let mut node = NodeConfig::new("tidegate".to_owned(), cell, Vec::new());
+    node.keys = Some(keys);
+    node.live.withhold = Some(Arc::new(|_| true));
     backup::epoch::begin_epoch(dir, &documents, Default::default())?;
-    let node = backup::epoch::with_restores(node, data_dir::FIRST, &documents, None);
+    backup::epoch::tell_of_restores(&mut node, data_dir::FIRST, &documents, None);
     let cells = Cells::from(tidegate_listener::internal::start_cell(node, disk).await.context("the node did not start")?);
     let blobs: Arc<dyn Blobs> = Arc::new(FilesByCell::new(cells.clone(), start_files(&cells, BlobLimits::default(), dir).await?));
 

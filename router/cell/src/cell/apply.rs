@@ -9,7 +9,7 @@
 
 use super::admission::Door;
 use super::batch::{Carried, Committed};
-use super::config::{CellBuilder, TenantSeed};
+use super::config::{CellConfig, TenantSeed};
 use super::egress::{Decided, Egress, Run, Wanted};
 use super::idle_apply::IdleApply;
 use super::ingress::Front;
@@ -140,7 +140,7 @@ pub(crate) struct Begin {
 }
 
 impl Apply {
-    pub fn new(shared: Arc<Shared>, ends: Ends, state: Begin, config: &CellBuilder) -> Self {
+    pub fn new(shared: Arc<Shared>, ends: Ends, state: Begin, config: &CellConfig) -> Self {
         let Ends { steps, queries, egress } = ends;
         let Begin { machines, unanswered, last, on_disk, until, vault } = state;
         let mut doors = BTreeMap::new();

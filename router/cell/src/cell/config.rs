@@ -1,11 +1,11 @@
 //! What a cell is told at its start, with the limits of every queue in it.
 //!
 //! Nothing here reaches a decision: limits of a tenant are entries of its log ([`TenantSeed`] only says with which a tenant
-//! is created when the log does not know it yet). [`CellBuilder::check`] refuses values that cannot work, by field, with the
+//! is created when the log does not know it yet). [`CellConfig::check`] refuses values that cannot work, by field, with the
 //! range and a remedy. Defaults suit one node with two cores.
 
 use super::follow::Follower;
-use super::prepare::{FetchKey, FindNumber, Lookup};
+use super::prepare::{FetchKey, FindNumber};
 use super::restore::Restore;
 use super::tap::{EntryTap, PassageTap};
 use crate::gauge::Gauges;
@@ -14,9 +14,8 @@ use crate::ports::Sealer;
 use crate::primitive::Arc;
 use std::time::Duration;
 use tidegate_core::Guard;
-use tidegate_model::input::Input;
+use tidegate_model::TenantId;
 use tidegate_model::limits::Limits;
-use tidegate_model::{ConversationId, TenantId};
 
 /// A tenant that must exist once the cell serves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -36,48 +35,79 @@ pub enum Retain {
     Bytes(u64),
 }
 
-/// A cell's configuration, and the ways to start a cell with it.
-///
-/// A new setting is a field here, with a default and a setter. The released [`CellConfig`](super::CellConfig) documents the fields
-/// that it shares.
+/// Configuration of one cell.
 #[derive(Clone)]
-#[must_use]
-pub struct CellBuilder {
-    pub(crate) tenants: Vec<TenantSeed>,
-    pub(crate) clock: ClockMode,
-    pub(crate) clock_limits: ClockLimits,
-    pub(crate) source: Arc<dyn ClockSource>,
-    pub(crate) front: usize,
-    pub(crate) front_per_tenant: usize,
-    pub(crate) batch_entries: usize,
-    pub(crate) batch_bytes: usize,
-    pub(crate) batches_ahead: usize,
-    pub(crate) company: Duration,
-    pub(crate) replicated_spacing: Option<Duration>,
-    pub(crate) apply_age_max: Duration,
-    pub(crate) apply_backlog_max: u64,
-    pub(crate) hash_every: u64,
-    pub(crate) snapshot_entries: u64,
-    pub(crate) snapshot_bytes: u64,
-    pub(crate) scrub_rest: Duration,
-    pub(crate) retain: Retain,
-    pub(crate) tail_bytes: usize,
-    pub(crate) queries: usize,
-    pub(crate) prefault_bytes: u64,
-    pub(crate) segment_bytes: u32,
-    pub(crate) keep_decisions: bool,
-    pub(crate) guard: Guard,
-    pub(crate) gauges: Gauges,
-    pub(crate) events: Option<Arc<dyn EntryTap>>,
-    pub(crate) passages: Option<Arc<dyn PassageTap>>,
-    pub(crate) sealer: Option<Arc<dyn Sealer>>,
-    pub(crate) find_number: Option<FindNumber>,
-    pub(crate) fetch_key: Option<FetchKey>,
-    pub(crate) follower: Option<Arc<dyn Follower>>,
-    pub(crate) restore: Option<Restore>,
+pub struct CellConfig {
+    /// Tenants to create when the log does not know them. At most 4,096.
+    pub tenants: Vec<TenantSeed>,
+    /// Log time.
+    pub clock: ClockMode,
+    /// What log time may do at most.
+    pub clock_limits: ClockLimits,
+    /// Where time comes from.
+    pub source: Arc<dyn ClockSource>,
+    /// Entries that one class of the front holds at most (seats, customers and effect results have one each), what the
+    /// proposer has taken and not yet proposed included. 16 to 1,048,576.
+    pub front: usize,
+    /// Of those, how many one tenant may hold: a noisy one is refused before anybody else is.
+    pub front_per_tenant: usize,
+    /// Entries in a batch at most: 16 to 4,096. Only a backlog fills one; a smaller limit then shortens committed-to-effect, and lowers the rate.
+    pub batch_entries: usize,
+    /// Bytes of entries in a batch at most; one entry always fits. 64 KiB to 16 MiB.
+    pub batch_bytes: usize,
+    /// Batches between commit and apply, and between apply and egress. 1 to 1,024.
+    pub batches_ahead: usize,
+    /// How long a batch gathers at most, from the beginning of the one before, while entries come fast: 500 a second reach the default. 0 to 5 ms.
+    pub company: Duration,
+    /// For a replicated log: the time between two batches under load, 0 to 20 ms. It replaces `company`.
+    pub replicated_spacing: Option<Duration>,
+    /// New customer contacts are refused while the age from commit to apply is above this.
+    pub apply_age_max: Duration,
+    /// New customer contacts are refused while more entries than this are committed and not applied.
+    pub apply_backlog_max: u64,
+    /// A `Hash` entry after so many entries of a tenant.
+    pub hash_every: u64,
+    /// A snapshot after so many entries of the cell; a restart replays about as many at most.
+    pub snapshot_entries: u64,
+    /// A snapshot after so many bytes of entries.
+    pub snapshot_bytes: u64,
+    /// How long the keeper rests after it has read log and snapshots again.
+    pub scrub_rest: Duration,
+    /// Old segments.
+    pub retain: Retain,
+    /// Bytes of message bodies kept in memory for transcripts.
+    pub tail_bytes: usize,
+    /// Closures waiting for the apply thread at most.
+    pub queries: usize,
+    /// Bytes of memory of the machines that are written ahead at the start, so that no input is the first to touch a page;
+    /// 0 writes none. A tenant with `Limits::LARGE` has about 1 GB of tables, whatever it holds. Tenants that are created
+    /// while the node serves are left as they are: writing ahead would make the others wait.
+    pub prefault_bytes: u64,
+    /// Bytes of a segment of the log.
+    pub segment_bytes: u32,
+    /// Keep every decision's digest, for parity: the demo and tests do. Eight bytes a decision, unbounded, hence off.
+    pub keep_decisions: bool,
+    /// How a panic inside a decision is caught. Every replica, and every replay of this log, must use the same.
+    pub guard: Guard,
+    /// The node's queues are registered here.
+    pub gauges: Gauges,
+    /// Who keeps what was decided: platform events. Never part of a decision.
+    pub events: Option<Arc<dyn EntryTap>>,
+    /// Who follows single entries on their way: traces. Never part of a decision.
+    pub passages: Option<Arc<dyn PassageTap>>,
+    /// Who encrypts what people say before it is logged; without it the log holds plain texts. For a cell with one replica.
+    pub sealer: Option<Arc<dyn Sealer>>,
+    /// Finds the newest item number of a conversation that the transcript index lacks. It runs on the proposer's thread.
+    pub find_number: Option<FindNumber>,
+    /// Gets a key that the sealer lacks for an input. It runs on the proposer's thread.
+    pub fetch_key: Option<FetchKey>,
+    /// The read model that follows the log.
+    pub follower: Option<Arc<dyn Follower>>,
+    /// The last restore of the cell's log.
+    pub restore: Option<Restore>,
 }
 
-impl Default for CellBuilder {
+impl Default for CellConfig {
     fn default() -> Self {
         Self {
             tenants: Vec::new(),
@@ -131,130 +161,12 @@ pub struct ConfigError {
 /// Tenants of one cell at most.
 pub const TENANTS_MAX: usize = 4_096;
 
-impl CellBuilder {
-    /// The tenants to create when the log does not have them.
-    pub fn with_tenants(self, tenants: Vec<TenantSeed>) -> Self {
-        Self { tenants, ..self }
-    }
-
-    /// How log time runs.
-    pub fn with_clock(self, clock: ClockMode) -> Self {
-        Self { clock, ..self }
-    }
-
-    /// Where time comes from.
-    pub fn with_source(self, source: Arc<dyn ClockSource>) -> Self {
-        Self { source, ..self }
-    }
-
-    /// The longest time that a batch waits for more entries.
-    pub fn with_company(self, company: Duration) -> Self {
-        Self { company, ..self }
-    }
-
-    /// For a replicated log: the time between two batches under load. It replaces [`Self::with_company`].
-    pub fn with_replicated_spacing(self, replicated_spacing: Option<Duration>) -> Self {
-        Self { replicated_spacing, ..self }
-    }
-
-    /// How much of the old log is kept.
-    pub fn with_retain(self, retain: Retain) -> Self {
-        Self { retain, ..self }
-    }
-
-    /// How much of the tenants' memory is touched at the start.
-    pub fn with_prefault_bytes(self, prefault_bytes: u64) -> Self {
-        Self { prefault_bytes, ..self }
-    }
-
-    /// The size of a log segment.
-    pub fn with_segment_bytes(self, segment_bytes: u32) -> Self {
-        Self { segment_bytes, ..self }
-    }
-
-    /// Whether every decision's digest is kept, for parity checks.
-    pub fn with_keep_decisions(self, keep_decisions: bool) -> Self {
-        Self { keep_decisions, ..self }
-    }
-
-    /// Receives the outputs of every entry, for platform events.
-    pub fn with_events(self, events: Option<Arc<dyn EntryTap>>) -> Self {
-        Self { events, ..self }
-    }
-
-    /// Receives the timings of entries, for traces.
-    pub fn with_passages(self, passages: Arc<dyn PassageTap>) -> Self {
-        Self { passages: Some(passages), ..self }
-    }
-
-    /// Encrypts messages before they are logged.
-    pub fn with_sealer(self, sealer: Arc<dyn Sealer>) -> Self {
-        Self { sealer: Some(sealer), ..self }
-    }
-
-    /// Who finds the newest item number of a conversation that the transcript index lacks. It runs on the proposer's thread.
-    pub fn with_number_lookup(
-        self,
-        find: impl Fn(TenantId, ConversationId) -> Option<Lookup<u32>> + Send + Sync + 'static,
-    ) -> Self {
-        Self { find_number: Some(Arc::new(find)), ..self }
-    }
-
-    /// Who gets a key that the sealer lacks for an input. It runs on the proposer's thread.
-    pub fn with_key_lookup(self, fetch: impl Fn(TenantId, &Input<'_>) -> Option<Lookup<()>> + Send + Sync + 'static) -> Self {
-        Self { fetch_key: Some(Arc::new(fetch)), ..self }
-    }
-
-    /// The read model that follows the log.
-    pub fn with_follower(self, follower: Arc<dyn Follower>) -> Self {
-        Self { follower: Some(follower), ..self }
-    }
-
-    /// The last restore of the cell's log.
-    pub fn with_restore(self, restore: Option<Restore>) -> Self {
-        Self { restore, ..self }
-    }
-
-    /// Where time comes from.
-    pub fn source(&self) -> &Arc<dyn ClockSource> {
-        &self.source
-    }
-
-    /// Where the node's queues are registered.
-    pub fn gauges(&self) -> &Gauges {
-        &self.gauges
-    }
-
-    /// How much of the old log is kept.
-    pub fn retain(&self) -> Retain {
-        self.retain
-    }
-
-    /// The size of a log segment.
-    pub fn segment_bytes(&self) -> u32 {
-        self.segment_bytes
-    }
-
-    /// Bytes of entries between two snapshots.
-    pub fn snapshot_bytes(&self) -> u64 {
-        self.snapshot_bytes
-    }
-
-    /// The most entries in a batch.
-    pub fn batch_entries(&self) -> usize {
-        self.batch_entries
-    }
-
-    /// The most bytes in a batch.
-    pub fn batch_bytes(&self) -> usize {
-        self.batch_bytes
-    }
-
+impl CellConfig {
     /// Checks every field.
     ///
     /// # Errors
     /// The first field that is out of its range.
-    pub(crate) fn check(&self) -> Result<(), ConfigError> {
+    pub fn check(&self) -> Result<(), ConfigError> {
         let range = |field, value: u64, low: u64, high: u64, expected| {
             if (low..=high).contains(&value) { Ok(()) } else { Err(ConfigError { field, found: value.to_string(), expected }) }
         };
@@ -289,5 +201,17 @@ impl CellBuilder {
         range("prefault_bytes", self.prefault_bytes, 0, 1 << 40, "0 to 1099511627776 bytes")?;
         range("queries", self.queries as u64, 1, 1 << 20, "1 to 1048576")?;
         Ok(())
+    }
+}
+
+impl std::fmt::Debug for CellConfig {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("CellConfig")
+            .field("tenants", &self.tenants.len())
+            .field("clock", &self.clock)
+            .field("front", &self.front)
+            .field("batch_entries", &self.batch_entries)
+            .field("retain", &self.retain)
+            .finish_non_exhaustive()
     }
 }

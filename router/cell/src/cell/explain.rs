@@ -49,14 +49,7 @@ pub struct Explained {
     pub story: Story,
     /// Whether the contact began in the log that is kept: without, its first decisions may be missing.
     pub is_whole: bool,
-}
-
-/// An answer, with the levels that the policy gave its agents.
-#[derive(Debug)]
-pub struct WholeExplanation {
-    /// The rest.
-    pub explained: Explained,
-    /// The levels.
+    /// The levels that the policy gave its agents.
     pub levels: tidegate_core::internal::LevelsSeen,
 }
 
@@ -126,7 +119,7 @@ pub enum ExplainError {
 /// A question to the keeper.
 pub(crate) struct Question {
     pub ask: Ask,
-    pub answer: oneshot::Sender<Result<WholeExplanation, ExplainError>>,
+    pub answer: oneshot::Sender<Result<Explained, ExplainError>>,
 }
 
 /// Answers one; called by the keeper.
@@ -152,14 +145,6 @@ pub(crate) fn answer(question: Question, vault: &dyn Vault, files: &dyn LogFiles
 /// # Errors
 /// [`ExplainError`], by cause.
 pub fn explain_log<D: Disk + Clone>(disk: D, ask: &Ask) -> Result<Explained, ExplainError> {
-    explain_log_whole(disk, ask).map(|whole| whole.explained)
-}
-
-/// As [`explain_log`], with the agents' levels.
-///
-/// # Errors
-/// [`ExplainError`], by cause.
-pub fn explain_log_whole<D: Disk + Clone>(disk: D, ask: &Ask) -> Result<WholeExplanation, ExplainError> {
     vault_of(disk)?.tell(ask, &mut || true)
 }
 
@@ -202,7 +187,7 @@ struct Start {
 
 impl<D: Disk> DiskVault<D> {
     /// Explains a contact. `go_on` is asked now and then.
-    pub(super) fn tell(&self, ask: &Ask, go_on: &mut dyn FnMut() -> bool) -> Result<WholeExplanation, ExplainError> {
+    pub(super) fn tell(&self, ask: &Ask, go_on: &mut dyn FnMut() -> bool) -> Result<Explained, ExplainError> {
         let Start { mut machine, seq: mut after, resume, mut is_whole } = self.start(ask)?;
         let mut explainer = Explainer::new(ask.contact, ask.rows);
         let mut entries = 0_u64;
@@ -255,7 +240,7 @@ impl<D: Disk> DiskVault<D> {
         if !is_whole && story.looks.is_empty() && story.left.is_none() && open.is_none() {
             return Err(ExplainError::Forgotten { contact: ask.contact });
         }
-        Ok(WholeExplanation { explained: Explained { story, is_whole }, levels })
+        Ok(Explained { story, is_whole, levels })
     }
 
     /// The newest state before the contact began: a snapshot, or the log's beginning; else the oldest that there is.

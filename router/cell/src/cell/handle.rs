@@ -6,7 +6,7 @@
 
 use super::LogError;
 use super::divergence::{Digested, OddOneOut};
-use super::explain::{Ask, ExplainError, Explained, Question, WholeExplanation};
+use super::explain::{Ask, ExplainError, Explained, Question};
 use super::ingress::{Answered, Submitted};
 use super::machines::Machines;
 use super::shared::{Query, Shared};
@@ -197,12 +197,6 @@ impl CellHandle {
     /// Why a contact went where it went, told from the log beside the deciding thread; it may take as long as
     /// [`super::EXPLAIN_TIME_MAX`]. Dropping the future gives it up.
     pub fn explain(&self, ask: Ask) -> impl Future<Output = Result<Explained, ExplainError>> + Send + 'static {
-        let whole = self.explain_whole(ask);
-        async move { Ok(whole.await?.explained) }
-    }
-
-    /// The same with the agents' levels.
-    pub(crate) fn explain_whole(&self, ask: Ask) -> impl Future<Output = Result<WholeExplanation, ExplainError>> + Send + 'static {
         let (answer, told) = tokio::sync::oneshot::channel();
         let asked = self.shared().questions.push(Question { ask, answer }).map_err(|error| match error {
             PushError::Full(_) => ExplainError::Busy,

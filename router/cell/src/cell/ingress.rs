@@ -6,7 +6,7 @@
 //! anybody else is), then the ring, then new contacts while apply is behind. It refuses to know what comes of an input.
 
 use super::admission::Door;
-use super::config::CellBuilder;
+use super::config::CellConfig;
 use super::{Intake, RefusedInputs};
 use crate::primitive::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
 use crate::primitive::{Arc, Instant, Mutex, PoisonError};
@@ -111,7 +111,7 @@ const LOG_FAILED: u8 = 4;
 
 impl Front {
     /// The front and the ends of its rings, highest class first.
-    pub fn new(config: &CellBuilder, tenants: impl Iterator<Item = TenantId>) -> (Self, [mpsc::Consumer<Submission>; 3]) {
+    pub fn new(config: &CellConfig, tenants: impl Iterator<Item = TenantId>) -> (Self, [mpsc::Consumer<Submission>; 3]) {
         let rings = ["front_seats", "front_customers", "front_effects"].map(|name| config.gauges.mpsc(name, config.front));
         let [(seats, a), (customers, b), (effects, c)] = rings;
         let replies = ReplySlots::new(config.front);

@@ -69,12 +69,11 @@ mod stages;
 mod start;
 mod tap;
 
-pub use crate::compat::{Cell, CellConfig};
 pub use crate::ports::{LogError, LogFiles, Old, Past, PastError, Read, Sealer};
 #[doc(hidden)]
 pub use admission::Stay;
 pub use batch::{BatchError, Committed};
-pub use config::{ConfigError, Retain, TENANTS_MAX, TenantSeed};
+pub use config::{CellConfig, ConfigError, Retain, TENANTS_MAX, TenantSeed};
 pub use divergence::{Digested, OddOneOut};
 pub use explain::{Ask, ExplainError, Explained, TIME_MAX as EXPLAIN_TIME_MAX, explain_log, tenants_of_log};
 #[doc(hidden)]
@@ -84,12 +83,13 @@ pub use ingress::{ENTRY_BYTES_MAX, Submitted};
 pub use log::{CellLog, Lease, LogStatus, Role, Turn};
 pub use machines::{Machines, ReplayError, Replayed};
 pub use memory::{MemoryLog, MemoryTap};
+pub use prepare::{FetchKey, FindNumber};
 pub use recover::{RecoverError, RecoveryReport};
 pub use scrubber::Scrubbed;
 pub use single::SingleNode;
 pub use snapshots::StateError;
 pub use stages::{Stage, StageSummary, Stages};
-pub use start::StartError;
+pub use start::{Cell, StartError};
 pub use tap::{EntryTap, Passage, PassageTap, TapError};
 
 #[doc(hidden)]

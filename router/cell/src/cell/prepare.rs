@@ -3,7 +3,7 @@
 //! These steps take locks and may read a disk, so they are not the submitter's. One that needs a database or other nodes is started
 //! as a future. Its submission then waits, with all later ones of the same conversation or agent, so each connection keeps its order.
 
-use super::config::CellBuilder;
+use super::config::CellConfig;
 use super::ingress::Submission;
 use crate::ports::Sealer;
 use crate::primitive::Arc;
@@ -19,9 +19,9 @@ use tidegate_model::{ConversationId, TenantId, codec};
 /// Work that has been started elsewhere. It is polled without a runtime.
 pub type Lookup<T> = BoxFuture<Result<T, PortError>>;
 /// Finds the newest item number of a conversation that the transcript index lacks. `None` if the conversation is new.
-pub(crate) type FindNumber = Arc<dyn Fn(TenantId, ConversationId) -> Option<Lookup<u32>> + Send + Sync>;
+pub type FindNumber = Arc<dyn Fn(TenantId, ConversationId) -> Option<Lookup<u32>> + Send + Sync>;
 /// Gets the key that an input will be encrypted with. `None` if the sealer has it.
-pub(crate) type FetchKey = Arc<dyn Fn(TenantId, &Input<'_>) -> Option<Lookup<()>> + Send + Sync>;
+pub type FetchKey = Arc<dyn Fn(TenantId, &Input<'_>) -> Option<Lookup<()>> + Send + Sync>;
 
 /// A tenant, and one of its conversations or agents.
 type Sender = (TenantId, u128);
@@ -52,7 +52,7 @@ pub(super) struct Preparer {
 }
 
 impl Preparer {
-    pub(super) fn new(config: &CellBuilder, transcripts: Arc<Transcripts>) -> Self {
+    pub(super) fn new(config: &CellConfig, transcripts: Arc<Transcripts>) -> Self {
         Self {
             transcripts,
             sealer: config.sealer.clone(),

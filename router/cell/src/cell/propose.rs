@@ -15,7 +15,7 @@ use super::LogError;
 use super::admission::Door;
 use super::batch::{Carried, Committed};
 use super::batch_delay::Pace;
-use super::config::CellBuilder;
+use super::config::CellConfig;
 use super::fair::Fair;
 use super::flood::Flood;
 use super::idle_apply::IdleApply;
@@ -124,7 +124,7 @@ impl Proposer {
         (log, vault): (Box<dyn CellLog>, Arc<dyn Vault>),
         rings: [mpsc::Consumer<Submission>; 3],
         (onward, idle_apply): (spsc::Producer<Step>, Arc<IdleApply>),
-        config: &CellBuilder,
+        config: &CellConfig,
         next: Seq,
         first: Option<Vec<Vec<u8>>>,
     ) -> Self {

@@ -3,7 +3,7 @@
 //! No thread waits for another here. Each word has one writer, named at its field.
 
 use super::LogError;
-use super::config::CellBuilder;
+use super::config::CellConfig;
 use super::divergence::Judge;
 use super::explain::Question;
 use super::follow::Follower;
@@ -121,7 +121,7 @@ pub(crate) struct Parts {
 }
 
 impl Shared {
-    pub fn new(config: &CellBuilder, parts: Parts) -> Self {
+    pub fn new(config: &CellConfig, parts: Parts) -> Self {
         let waiting: Arc<[AtomicU64; 3]> = Arc::default();
         for (class, name) in ["proposer_seats", "proposer_customers", "proposer_effects"].into_iter().enumerate() {
             let waiting = waiting.clone();

@@ -13,7 +13,7 @@
 
 use super::LogFiles;
 use super::apply::Last;
-use super::explain::{self, Ask, ExplainError, Question, WholeExplanation};
+use super::explain::{self, Ask, ExplainError, Explained, Question};
 use super::follow::Reread;
 use super::machines::Replayed;
 use super::park::Parker;
@@ -106,7 +106,7 @@ pub(crate) trait Vault: Send + Sync {
     fn keep(&self, order: Order, term: Term, go_on: &mut dyn FnMut() -> bool) -> Result<Kept, KeepError>;
 
     /// Explains a contact from the log.
-    fn explain(&self, ask: &Ask, go_on: &mut dyn FnMut() -> bool) -> Result<WholeExplanation, ExplainError>;
+    fn explain(&self, ask: &Ask, go_on: &mut dyn FnMut() -> bool) -> Result<Explained, ExplainError>;
 
     /// The entry at a position, if this node's log has it.
     fn entry(&self, _position: u64) -> Option<Vec<u8>> {
@@ -138,7 +138,7 @@ impl Vault for NoVault {
         Ok(Kept::default())
     }
 
-    fn explain(&self, _: &Ask, _: &mut dyn FnMut() -> bool) -> Result<WholeExplanation, ExplainError> {
+    fn explain(&self, _: &Ask, _: &mut dyn FnMut() -> bool) -> Result<Explained, ExplainError> {
         Err(ExplainError::NoLog)
     }
 
@@ -191,7 +191,7 @@ impl<D: Disk> Vault for DiskVault<D> {
         Ok(kept)
     }
 
-    fn explain(&self, ask: &Ask, go_on: &mut dyn FnMut() -> bool) -> Result<WholeExplanation, ExplainError> {
+    fn explain(&self, ask: &Ask, go_on: &mut dyn FnMut() -> bool) -> Result<Explained, ExplainError> {
         self.tell(ask, go_on)
     }
 

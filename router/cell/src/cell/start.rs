@@ -6,7 +6,7 @@
 
 use super::CellSink;
 use super::apply::{Apply, Begin, Ends, Handover, Last};
-use super::config::{CellBuilder, ConfigError};
+use super::config::{CellConfig, ConfigError};
 use super::egress::{self, Decided, Egress};
 use super::explain::Question;
 use super::handle::{CellHandle, Threads};
@@ -65,15 +65,23 @@ pub enum StartError {
     Broken(String),
 }
 
-impl CellBuilder {
+/// Starts cells.
+#[derive(Debug, Clone, Copy)]
+pub struct Cell;
+
+impl Cell {
     /// Starts a cell on a disk: recovers what is there, creates configured tenants that are not, and serves.
     ///
     /// Returns once the first entries of this start are durable and decided. Blocks for the recovery.
     ///
     /// # Errors
     /// [`StartError`], by cause.
-    pub fn start<D: Disk + Clone>(self, disk: D, sink: Box<dyn CellSink>) -> Result<(CellHandle, RecoveryReport), StartError> {
-        self.start_wrapped(disk, sink, |log| Box::new(log))
+    pub fn start<D: Disk + Clone>(
+        config: CellConfig,
+        disk: D,
+        sink: Box<dyn CellSink>,
+    ) -> Result<(CellHandle, RecoveryReport), StartError> {
+        Self::start_wrapped(config, disk, sink, |log| Box::new(log))
     }
 
     /// As [`Self::start`], with the log wrapped: for another engine, or for a test that plants a fault between cell and disk.
@@ -81,17 +89,17 @@ impl CellBuilder {
     /// # Errors
     /// As [`Self::start`].
     pub fn start_wrapped<D: Disk + Clone>(
-        self,
+        config: CellConfig,
         disk: D,
         sink: Box<dyn CellSink>,
         wrap: impl FnOnce(SingleNode<Paced<D>>) -> Box<dyn CellLog>,
     ) -> Result<(CellHandle, RecoveryReport), StartError> {
         let began = Instant::now();
-        self.check()?;
+        config.check()?;
         let disk = Paced::new(disk);
         let options = Options {
-            segment_bytes: self.segment_bytes,
-            max_payload_bytes: (super::ENTRY_BYTES_MAX as u32).min(self.segment_bytes / 2),
+            segment_bytes: config.segment_bytes,
+            max_payload_bytes: (super::ENTRY_BYTES_MAX as u32).min(config.segment_bytes / 2),
             salt: entropy(),
             on_damage: OnDamage::Refuse,
             verify: Verify::Tail,
@@ -99,17 +107,17 @@ impl CellBuilder {
         };
         let (journal, recovery) = Journal::open(disk.clone(), options)?;
         let store = SnapshotStore::new(disk);
-        let mut log = SingleNode::new(journal.clone(), self.retain)?;
-        let transcripts = Arc::new(Transcripts::new(self.tail_bytes, log.files(), self.sealer.clone()));
-        let vault = DiskVault { log: log.files(), store, guard: self.guard, node: NodeId::NONE };
-        let source = Source { tap: self.events.as_deref(), ..vault.source() };
+        let mut log = SingleNode::new(journal.clone(), config.retain)?;
+        let transcripts = Arc::new(Transcripts::new(config.tail_bytes, log.files(), config.sealer.clone()));
+        let vault = DiskVault { log: log.files(), store, guard: config.guard, node: NodeId::NONE };
+        let source = Source { tap: config.events.as_deref(), ..vault.source() };
         let found = recover(&source, &transcripts, None, &mut |_, _| true)?;
         let term = Term(found.term.0 + 1);
         log.resume(found.last.map_or(Seq(0), |last| last.seq), term);
         let log = wrap(log);
         let journal = journal_lines(&recovery);
         let begin = Beginning { found, leads: Some(term), node: NodeId::NONE, on_disk: true, journal, began };
-        run(self, log, Arc::new(vault), begin, transcripts, sink)
+        run(config, log, Arc::new(vault), begin, transcripts, sink)
     }
 
     /// Starts one of several replicas of a cell: `log` is given the place behind which the newest snapshot on `disk` wants to go on,
@@ -119,7 +127,7 @@ impl CellBuilder {
     /// # Errors
     /// [`StartError`], by cause.
     pub fn start_replica<D: Disk + Clone>(
-        self,
+        config: CellConfig,
         node: NodeId,
         disk: D,
         sink: Box<dyn CellSink>,
@@ -127,31 +135,35 @@ impl CellBuilder {
         log: impl FnOnce(u64) -> Result<Box<dyn CellLog>, LogError>,
     ) -> Result<(CellHandle, RecoveryReport), StartError> {
         let began = Instant::now();
-        self.check()?;
-        let transcripts = Arc::new(Transcripts::new(self.tail_bytes, files.clone(), self.sealer.clone()));
-        let vault = DiskVault { log: files, store: SnapshotStore::new(Paced::new(disk)), guard: self.guard, node };
-        let source = Source { tap: self.events.as_deref(), ..vault.source() };
+        config.check()?;
+        let transcripts = Arc::new(Transcripts::new(config.tail_bytes, files.clone(), config.sealer.clone()));
+        let vault = DiskVault { log: files, store: SnapshotStore::new(Paced::new(disk)), guard: config.guard, node };
+        let source = Source { tap: config.events.as_deref(), ..vault.source() };
         let found = newest(&source, &transcripts, Seq(u64::MAX))?;
         let log = log(found.last.map_or(0, |last| last.resume)).map_err(StartError::Log)?;
         let begin = Beginning { found, leads: None, node, on_disk: true, journal: Vec::new(), began };
-        run(self, log, Arc::new(vault), begin, transcripts, sink)
+        run(config, log, Arc::new(vault), begin, transcripts, sink)
     }
 
     /// Starts a cell without a disk, for embedders and tests: what is acknowledged is in this process and nowhere else.
     ///
     /// # Errors
     /// [`StartError::Config`] and [`StartError::Thread`].
-    pub fn start_in_memory(self, log: MemoryLog, sink: Box<dyn CellSink>) -> Result<(CellHandle, RecoveryReport), StartError> {
+    pub fn start_in_memory(
+        config: CellConfig,
+        log: MemoryLog,
+        sink: Box<dyn CellSink>,
+    ) -> Result<(CellHandle, RecoveryReport), StartError> {
         let began = Instant::now();
-        self.check()?;
-        let transcripts = Arc::new(Transcripts::new(self.tail_bytes, log.files(), self.sealer.clone()));
-        if let Some(tap) = &self.events {
+        config.check()?;
+        let transcripts = Arc::new(Transcripts::new(config.tail_bytes, log.files(), config.sealer.clone()));
+        if let Some(tap) = &config.events {
             // A log that begins anew and events that do not would use numbers twice.
             tap.replayed(Seq(0)).map_err(RecoverError::from)?;
         }
-        let found = Found::nothing(self.guard);
+        let found = Found::nothing(config.guard);
         let begin = Beginning { found, leads: Some(Term(1)), node: NodeId::NONE, on_disk: false, journal: Vec::new(), began };
-        run(self, Box::new(log), Arc::new(NoVault), begin, transcripts, sink)
+        run(config, Box::new(log), Arc::new(NoVault), begin, transcripts, sink)
     }
 }
 
@@ -167,7 +179,7 @@ struct Beginning {
 }
 
 fn run(
-    config: CellBuilder,
+    config: CellConfig,
     log: Box<dyn CellLog>,
     vault: Arc<dyn Vault>,
     begin: Beginning,

@@ -4,6 +4,7 @@
 //! that is busy is asked again after the pause that it names; one that is closed answers with nothing, and the caller leaves
 //! its slot as it is for the next start.
 
+use super::Withhold;
 use arc_swap::ArcSwapOption;
 use std::sync::{Arc, OnceLock};
 use tidegate_cell::cell::CellHandle;
@@ -15,9 +16,6 @@ use tidegate_model::input::{EffectOutcome, EffectResults, Input};
 use tidegate_model::output::Effect;
 use tidegate_model::port::{SeatSnapshot, TranscriptItem};
 use tidegate_model::time::Timestamp;
-
-/// Whether nothing may be sent out for a tenant now. It must not wait for a disk.
-pub(crate) type Withhold = Arc<dyn Fn(TenantId) -> bool + Send + Sync>;
 
 /// Reads the item after a number from the history. It blocks.
 pub(crate) type ReadArchive = Arc<dyn Fn(TenantId, ConversationId, u32) -> Option<Vec<TranscriptItem>> + Send + Sync>;

@@ -13,6 +13,7 @@
 //! Drive it: [`Live::new`], give [`Live::sink`] to the cell, then [`Live::start`] with the cell's handle.
 
 mod cell_port;
+mod config;
 mod conversation;
 mod delivery;
 pub(crate) mod dispatch;
@@ -36,7 +37,7 @@ pub(crate) use seat::DeskMemory;
 use crate::queue_position::Standings;
 use crate::statistics::Tallies;
 use cell_port::Back;
-pub(crate) use cell_port::Withhold;
+pub use config::{EventJump, EventJumps, LiveConfig, Withhold};
 use conversation::Conversations;
 use delivery::{Deliveries, DeliveryLoop};
 use outbox::Outboxes;
@@ -61,43 +62,6 @@ const TYPING_SHOWN: Duration = Duration::from_secs(5);
 
 /// Why a half ended when it went to rest; any other end is a fault.
 pub(crate) const RESTED: &str = "rested";
-
-/// How the live halves behave. None of it reaches a decision.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct LiveConfig {
-    /// A conversation's half goes to rest after so long without anything to tell; its connections are still woken.
-    pub idle_after: Duration,
-    /// Conversations with a connection at most; further connections are not woken and must poll.
-    pub conversations_max: usize,
-    /// Seats with a desk on this node at most.
-    pub seats_max: usize,
-    /// Rows that one account's outbox holds in memory; the machine keeps the others until there is room.
-    pub outbox_rows_max: usize,
-    /// Attempts of one account in flight at once.
-    pub outbox_in_flight_max: usize,
-    /// How long a provider may take for one answer.
-    pub outbox_patience: Duration,
-}
-
-impl Default for LiveConfig {
-    fn default() -> Self {
-        Self {
-            idle_after: Duration::from_secs(30),
-            conversations_max: 1 << 20,
-            seats_max: 1 << 17,
-            outbox_rows_max: 1 << 16,
-            outbox_in_flight_max: 64,
-            outbox_patience: Duration::from_secs(10),
-        }
-    }
-}
-
-impl LiveConfig {
-    fn sweep_every(&self) -> Duration {
-        // A short idle time must not keep an idle node busy.
-        (self.idle_after / 4).max(self.idle_after.clamp(Duration::from_millis(10), Duration::from_millis(250)))
-    }
-}
 
 /// Counters since the start.
 #[derive(Debug, Default)]
@@ -228,6 +192,9 @@ impl Live {
     /// The tables, without actors yet; every queue is registered in `gauges`.
     pub fn new(config: LiveConfig, gauges: &Gauges) -> Self {
         let back = Back::default();
+        if let Some(withhold) = config.withhold.clone() {
+            back.withhold_with(withhold);
+        }
         let counters = Arc::<Counters>::default();
         let conversations = Conversations::new(back.clone(), config.clone(), Arc::clone(&counters));
         let seats = Seats::new(back.clone(), config.clone(), Arc::clone(&counters), gauges.clone());
@@ -283,11 +250,6 @@ impl Live {
         let tree = self.inner.tree.clone();
         self.inner.warden.get_or_try_init(|| Warden::start(tree)).await.map_err(|error| LiveError::Tree(Box::new(error)))?;
         Ok(())
-    }
-
-    /// Has `withhold` say for which tenants nothing may be sent out; once.
-    pub(crate) fn withhold_with(&self, withhold: Withhold) {
-        self.inner.back.withhold_with(withhold);
     }
 
     /// Has `read` find the replies that the log does not have; once.

@@ -3,24 +3,10 @@
 //! The event journal keeps the log's own numbers. A jump is added on the way out, and taken off a reader's position on the way in.
 
 use super::NodeHandle;
-use std::sync::Arc;
+use crate::actors::EventJump;
 use tidegate_cluster::internal::Residence;
-use tidegate_model::{CellId, Seq, TenantId};
+use tidegate_model::{Seq, TenantId};
 use tidegate_store::events::EventNo;
-
-/// One restore of one cell.
-#[derive(Clone, Copy, Debug)]
-pub struct EventJump {
-    /// Numbered over all shards.
-    pub cell: CellId,
-    /// The last entry of the restored log.
-    pub after: Seq,
-    /// What is added to later entries' numbers. A later restore has a larger one, and they do not add up.
-    pub by: u64,
-}
-
-/// A cell's number over all shards, and what lists the jumps of all cells.
-pub(crate) type EventJumps = (CellId, Arc<dyn Fn() -> Vec<EventJump> + Send + Sync>);
 
 /// One tenant's jumps, each with the number of moves that it had made in that cell.
 #[derive(Default)]
@@ -75,7 +61,7 @@ mod tests {
 
     #[test]
     fn ids_rise_over_restores_and_a_lost_one_leads_to_the_end_of_the_restored_log() {
-        let jump = |after, by| (0, EventJump { cell: CellId(1), after: Seq(after), by });
+        let jump = |after, by| (0, EventJump { cell: tidegate_model::CellId(1), after: Seq(after), by });
         // The third restore is of a backup from before the second.
         let ids = EventIds(vec![jump(10, 1_000), jump(30, 2_000), jump(20, 3_000)]);
         for (seq, id) in [(10, 10), (11, 1_011), (20, 1_020), (21, 3_021), (31, 3_031)] {

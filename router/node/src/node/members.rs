@@ -4,7 +4,7 @@
 //! with another node: their leases run from then on. Every node sees to it that a seat with a desk here counts as linked. All of it
 //! compares what is with what should be, again and again, so that nothing hangs on a message that was lost.
 
-use super::{Cells, NodeBuilder, NodeError, NodeHandle, TenantConfig, WeakNode, bootstrap, start_with};
+use super::{Cells, Node, NodeConfig, NodeError, NodeHandle, TenantConfig, WeakNode, bootstrap, start_with};
 use futures_util::future::join_all;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -39,10 +39,33 @@ pub(super) struct Member {
     pub everybody: Arc<[TenantConfig]>,
 }
 
-impl NodeBuilder {
-    /// See [`Node::join_cells`](super::Node::join_cells).
+impl Node {
+    /// Starts a node that is one of several: every one of them takes people's inputs, and one decides at a time. Returns once the node
+    /// has joined, whether somebody leads yet or not ([`NodeHandle::is_ready`]); the very first start of a cluster waits for all of its
+    /// nodes.
+    ///
+    /// # Errors
+    /// [`NodeError`], by cause.
+    pub async fn join<D>(
+        config: NodeConfig,
+        cluster: ClusterConfig,
+        transport: Arc<dyn Transport>,
+        disk: D,
+        runtime: &tokio::runtime::Handle,
+    ) -> Result<NodeHandle, NodeError>
+    where
+        D: Disk + Clone + Send + 'static,
+    {
+        Ok(Self::join_cells(vec![(config, disk)], cluster, transport, runtime).await?.first().clone())
+    }
+
+    /// As [`Self::join`], with several cells: cell 1 first, each with its tenants and a disk of its own for its snapshots. The log of all lies
+    /// on the first one's. Every node of a cluster has as many.
+    ///
+    /// # Errors
+    /// [`NodeError`], by cause; no cell runs then.
     pub async fn join_cells<D>(
-        cells: Vec<(Self, D)>,
+        cells: Vec<(NodeConfig, D)>,
         cluster: ClusterConfig,
         transport: Arc<dyn Transport>,
         runtime: &tokio::runtime::Handle,
@@ -50,7 +73,7 @@ impl NodeBuilder {
     where
         D: Disk + Clone + Send + 'static,
     {
-        let (configs, disks): (Vec<Self>, Vec<D>) = cells.into_iter().unzip();
+        let (configs, disks): (Vec<NodeConfig>, Vec<D>) = cells.into_iter().unzip();
         let tenants: Vec<Vec<TenantId>> = configs.iter().map(|config| config.tenants.iter().map(|t| t.id).collect()).collect();
         let placement = Placement::of(&tenants).map_err(JoinError::from)?;
         let round = tidegate_cluster::round(&configs[0].cell);
@@ -58,7 +81,7 @@ impl NodeBuilder {
         let everybody: Arc<[TenantConfig]> = configs.iter().flat_map(|config| config.tenants.clone()).collect();
         let keys: Option<Arc<[_]>> = configs.iter().map(|config| config.keys.clone()).collect();
         let keys = keys.filter(|keys| keys.len() > 1);
-        let start = |((config, disk), cell): ((Self, D), Cluster)| {
+        let start = |((config, disk), cell): ((NodeConfig, D), Cluster)| {
             let ring = |(own, all)| Arc::new(Keyring { own, all, atlas: Arc::clone(cell.atlas()) }) as Arc<dyn Sealer>;
             let sealer = config.keys.clone().zip(keys.clone()).map(ring);
             let member = Member { cluster: cell.clone(), sealer, everybody: Arc::clone(&everybody) };

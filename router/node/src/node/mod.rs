@@ -13,13 +13,13 @@ mod accounts;
 pub(crate) mod archive;
 pub(crate) mod blocking;
 mod bootstrap;
-pub(crate) mod builder;
 mod catalogue;
 mod cells;
+mod config;
 mod conversation;
 mod delivery;
 pub(crate) mod erase;
-pub(crate) mod event_ids;
+mod event_ids;
 mod events;
 pub(crate) mod growth;
 pub(crate) mod lifecycle;
@@ -36,10 +36,10 @@ pub(crate) mod tenants;
 pub(crate) mod transfer;
 mod watchers;
 
-pub use crate::compat::{Node, NodeConfig};
 pub use accounts::AccountStatus;
 pub use bootstrap::{BootstrapError, TenantConfig};
 pub use cells::Cells;
+pub use config::{Node, NodeConfig};
 pub use conversation::{Conversation, Subscription};
 pub use erase::Erased;
 pub use events::EVENT_STREAMS_MAX;
@@ -51,19 +51,19 @@ pub use tenants::CreateTenantError;
 #[doc(hidden)]
 pub use {archive::Archive, events::News};
 
-use crate::actors::{Live, LiveError};
+use crate::actors::{EventJumps, Live, LiveError};
 use crate::admission::Admission;
 use crate::traces::{Leads, Traces, TracesError};
 use crate::webhook::{HookError, Webhooks};
 use arc_swap::ArcSwapOption;
-use builder::NodeBuilder;
 use policy::PolicyTexts;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
-use tidegate_cell::cell::{CellHandle, CellSink, DrainError, Drained, EntryTap, Intake, RecoveryReport, StartError, TenantSeed};
+use tidegate_cell::cell::{
+    CellConfig, CellHandle, CellSink, DrainError, Drained, EntryTap, Intake, RecoveryReport, StartError, TenantSeed,
+};
 use tidegate_cell::gauge::Gauges;
-use tidegate_cell::internal::CellBuilder;
 use tidegate_cluster::{Cluster, JoinError, NotesError};
 use tidegate_core::Tenant;
 use tidegate_model::ids::{ConversationId, TenantId};
@@ -158,7 +158,7 @@ struct Inner {
     catalogues: catalogue::Catalogues,
     files: std::sync::OnceLock<std::sync::Weak<tidegate_store::blobs::FileCounts>>,
     events: Option<Events>,
-    event_jumps: Option<event_ids::EventJumps>,
+    event_jumps: Option<EventJumps>,
     streams: Arc<crate::shares::Shares>,
     webhooks: ArcSwapOption<Webhooks>,
     has_webhooks: bool,
@@ -193,12 +193,12 @@ impl Drop for Inner {
 }
 
 /// Starts a cell on its log; blocks.
-type StartCell = Box<dyn FnOnce(CellBuilder, Box<dyn CellSink>) -> Result<(CellHandle, RecoveryReport), StartError> + Send>;
+type StartCell = Box<dyn FnOnce(CellConfig, Box<dyn CellSink>) -> Result<(CellHandle, RecoveryReport), StartError> + Send>;
 
 /// Neither generic nor `async`, so that the actors are compiled once, here, and not in every crate that starts a node.
 #[inline(never)]
 fn start_with(
-    config: NodeBuilder,
+    config: NodeConfig,
     runtime: &tokio::runtime::Handle,
     member: Option<members::Member>,
     start_cell: StartCell,
@@ -206,15 +206,13 @@ fn start_with(
     let handle = runtime.clone();
     // On the given runtime from the first step: actors are spawned where the node lives.
     let starting = runtime.spawn(async move {
-        let NodeBuilder { name, cell, live, tenants, push, policy_texts, events, webhooks, traces, keys, withhold, event_jumps } =
-            config;
-        let mut cell =
-            cell.with_tenants(tenants.iter().map(|tenant| TenantSeed { id: tenant.id, limits: tenant.limits }).collect());
+        let NodeConfig { name, mut cell, live, tenants, push, policy_texts, events, webhooks, traces, keys } = config;
+        cell.tenants = tenants.iter().map(|tenant| TenantSeed { id: tenant.id, limits: tenant.limits }).collect();
         let (cluster, sealer, tenants) = match member {
             Some(members::Member { cluster, sealer, everybody }) => (Some(cluster), sealer, everybody),
             None => (None, None, tenants.into()),
         };
-        let gauges = cell.gauges().clone();
+        let gauges = cell.gauges.clone();
         if keys.as_ref().is_some_and(|keys| keys.is_shared() != cluster.is_some()) {
             return Err(NodeError::Keys);
         }
@@ -226,18 +224,16 @@ fn start_with(
             cluster.keep_keys(keys.clone(), &gauges);
         }
         if let Some(keys) = &keys {
-            cell = cell.with_sealer(sealer.unwrap_or_else(|| Arc::new(keys.clone())));
+            cell.sealer = Some(sealer.unwrap_or_else(|| Arc::new(keys.clone())));
             let counted = keys.clone();
             gauges.register("keys", u64::from(KEYS_MAX), move || Some(counted.len()));
         }
         // The node is made from its cell, so the cell learns of it later.
         let started_node = Arc::new(OnceLock::<WeakNode>::new());
         let weak = Arc::clone(&started_node);
-        cell = cell.with_number_lookup(move |tenant, conversation| weak.get()?.upgrade()?.find_number(tenant, conversation));
+        cell.find_number = Some(Arc::new(move |tenant, conversation| weak.get()?.upgrade()?.find_number(tenant, conversation)));
+        let event_jumps = live.event_jumps.clone();
         let live = Live::new(live, &gauges);
-        if let Some(withhold) = withhold {
-            live.withhold_with(withhold);
-        }
         for (key, channel) in push {
             live.register_push(key, channel);
         }
@@ -252,14 +248,14 @@ fn start_with(
                     None => Arc::new(|| true),
                 };
                 let (traces, tap) = Traces::new(config, accounts.collect(), &gauges, leads)?;
-                cell = cell.with_passages(tap);
+                cell.passages = Some(tap);
                 Some(traces)
             }
             None => None,
         };
         let started = handle.spawn_blocking(move || {
-            let events = events.map(|config| Events::open(config, cell.gauges())).transpose()?;
-            let cell = cell.with_events(events.clone().map(|events| Arc::new(events) as Arc<dyn EntryTap>));
+            let events = events.map(|config| Events::open(config, &cell.gauges)).transpose()?;
+            cell.events = events.clone().map(|events| Arc::new(events) as Arc<dyn EntryTap>);
             match start_cell(cell, sink) {
                 Ok((cell, recovery)) => Ok((cell, recovery, events)),
                 Err(error) => {

@@ -6,7 +6,6 @@ use super::NodeHandle;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tidegate_cell::cell::{Ask, ExplainError, Explained};
-use tidegate_cell::internal::{WholeExplanation, explain_whole};
 use tidegate_cluster::internal::Residence;
 use tidegate_cluster::{Atlas, Cluster, Leg, place_of};
 use tidegate_core::explain::LOOKS_MAX;
@@ -75,15 +74,15 @@ impl NodeHandle {
 
     /// As [`CellHandle::explain`](tidegate_cell::cell::CellHandle::explain), from the logs of all cells that had the contact.
     #[doc(hidden)]
-    pub async fn explain(&self, ask: Ask) -> Result<WholeExplanation, ExplainError> {
+    pub async fn explain(&self, ask: Ask) -> Result<Explained, ExplainError> {
         let visited: BTreeSet<CellId> = self.legs(ask.tenant).iter().map(|leg| leg.cell).filter(|cell| !cell.is_none()).collect();
         let here = self.at(ask.tenant);
-        let mut told = explain_whole(here.cell(), ask).await;
+        let mut told = here.cell().explain(ask).await;
         if !matches!(told, Ok(_) | Err(ExplainError::Forgotten { .. })) {
             return told;
         }
         for cell in visited.into_iter().filter(|cell| Some(*cell) != here.cluster().map(Cluster::cell)) {
-            told = match (explain_whole(self.beside(Some(cell)).cell(), ask).await, told) {
+            told = match (self.beside(Some(cell)).cell().explain(ask).await, told) {
                 (Ok(one), Ok(other)) => Ok(joined(one, other)),
                 (Ok(one), Err(_)) => Ok(one),
                 // It was never open there, or has left that log.
@@ -96,12 +95,7 @@ impl NodeHandle {
 }
 
 /// One story of what two logs tell.
-fn joined(one: WholeExplanation, other: WholeExplanation) -> WholeExplanation {
-    let levels = one.levels.into_iter().chain(other.levels).collect();
-    WholeExplanation { explained: joined_story(one.explained, other.explained), levels }
-}
-
-fn joined_story(one: Explained, other: Explained) -> Explained {
+fn joined(one: Explained, other: Explained) -> Explained {
     let (mut story, more) = (one.story, other.story);
     story.asked_at = story.asked_at.into_iter().chain(more.asked_at).min();
     story.looks.extend(more.looks);
@@ -112,5 +106,5 @@ fn joined_story(one: Explained, other: Explained) -> Explained {
     story.overtaken.sort_by_key(|first| first.at);
     story.overtaken_total += more.overtaken_total;
     story.left = story.left.or(more.left);
-    Explained { story, is_whole: one.is_whole || other.is_whole }
+    Explained { story, is_whole: one.is_whole || other.is_whole, levels: one.levels.into_iter().chain(other.levels).collect() }
 }

@@ -25,7 +25,6 @@ mod record;
 pub(crate) mod store;
 mod writer;
 
-pub use crate::compat::KINDS;
 pub use derive::Deriver;
 pub use fact::{CUSTOMER_EVENT_TYPES, EVENT_TYPES, Event, EventNo, EventNoError, Fact};
 pub use filter::{Filter, FilterError, PATTERNS_MAX};
