@@ -376,7 +376,7 @@ async fn start_transport(membership: &Membership, data: Option<(&Path, &data_key
     let runtime = Builder::new_multi_thread().worker_threads(threads).thread_name("consensus").enable_all().build();
     let runtime = runtime.context("the runtime did not start")?;
     let (consensus, runtime) = (runtime.handle().clone(), Consensus(Some(runtime)));
-    // A node without a notice passes for one of an earlier release, so nobody is let in before it is published.
+    // A node without a notice passes for one that is too old, so nobody is let in before it is published.
     let (wire, secrets) = {
         let _entered = consensus.enter();
         let wire = NodeWire::start(config, listen).context("the cluster port")?;

@@ -83,6 +83,7 @@ mod shards;
 pub mod suggest;
 #[doc(hidden)]
 pub mod system;
+mod upgrade;
 
 pub use server::{Builder, Error, ReloadError, Server};
 pub use tidegate_channels::channel;

@@ -128,7 +128,7 @@ impl Cluster {
         // Two snapshots stand at two entries: where nothing happens, one that changes nothing.
         let gone = || cell.stays().first().map(|(tenant, _)| *tenant);
         if let Some(tenant) = cell.known_tenants().first().copied().or_else(gone).filter(|_| self.leads()) {
-            // No move has this number; and whoever is not here has moved, so all nodes can read it.
+            // No move has this number.
             let nothing = match cell.query(tenant, |machine| (machine.abode(), machine.version())).await {
                 Ok((Abode::Here, version)) => Input::Admin(Admin::Version(version)),
                 Ok(_) | Err(PortError::AskAgain { .. }) => Input::Move(MoveAct::Release { number: 0 }),

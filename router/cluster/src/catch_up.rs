@@ -71,8 +71,7 @@ impl Cluster {
             () = self.replaced(leader) => return None,
         };
         match answer {
-            // An older release sends only `applied`.
-            Answer::News(news) if news.log_time.is_some() => Some(Seq(news.applied.max(news.committed.unwrap_or(0)))),
+            Answer::News(news) => news.committed.map(|committed| Seq(committed.max(news.applied))),
             _ => None,
         }
     }

@@ -14,7 +14,7 @@ use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::port::PortError;
 use tidegate_model::{TenantId, codec};
 
-/// The first byte of a forwarded entry with a condition. It is no format of the entry codec, so older releases refuse it.
+/// The first byte of a forwarded entry with a condition. It is no format of the entry codec.
 pub(super) const MARK: u8 = 0xff;
 
 /// What must hold at the leader. Otherwise the outcome is [`Outcome::Conflict`].
@@ -32,7 +32,7 @@ pub enum Condition {
 
 #[doc(hidden)]
 impl Cluster {
-    /// As [`Self::submit`], with a condition. A leader of an older release answers [`PortError::Invalid`].
+    /// As [`Self::submit`], with a condition.
     pub async fn submit_if(&self, tenant: TenantId, condition: Condition, input: &Input<'_>) -> Result<Outcome, PortError> {
         let mut entry = Vec::new();
         codec::encode(&mut entry, tenant, input);

@@ -10,7 +10,7 @@ use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
-use std::sync::atomic::{AtomicBool, AtomicU32, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
 use std::time::Duration;
 use tidegate_cell::gauge::Gauges;
 use tidegate_matcher::ring::mpsc;
@@ -65,8 +65,6 @@ struct Waiting {
 /// A cell's inputs that wait to be sent. Callers take no lock.
 #[derive(Default)]
 pub(super) struct Forwarder {
-    /// Whether every node takes batches.
-    pub is_enabled: AtomicBool,
     /// Set when the cell is attached.
     queue: OnceLock<mpsc::Producer<Waiting>>,
     bytes: AtomicUsize,
@@ -79,7 +77,7 @@ impl Cluster {
         let forwarder = &self.inner.forwarder;
         // A conditional entry waits for others of its kind, so it travels alone, as does a very long one.
         let is_alone = entry.first() == Some(&super::conditional::MARK) || entry.len() > BATCH_BYTES;
-        let Some(queue) = forwarder.queue.get().filter(|_| !is_alone && forwarder.is_enabled.load(Ordering::Relaxed)) else {
+        let Some(queue) = forwarder.queue.get().filter(|_| !is_alone) else {
             return read(&self.ask_leader(leader, entry.to_vec()).await?).map_err(|_| WireError::Lost);
         };
         let (answer, answered) = oneshot::channel();
@@ -187,7 +185,7 @@ fn marked(message: &impl Serialize) -> Vec<u8> {
     [vec![MARK], packed(message)].concat()
 }
 
-/// Nothing unless it answers `count` inputs. A leader that has just gone back to an older release answers in JSON.
+/// Nothing unless it answers `count` inputs.
 fn read_answers(response: &[u8], count: usize) -> Option<Answers> {
     unpacked::<Answers>(response.strip_prefix(&[MARK])?).ok().filter(|read| read.answers.len() == count)
 }
@@ -195,7 +193,6 @@ fn read_answers(response: &[u8], count: usize) -> Option<Answers> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::messages::write;
 
     const LANE: Lane = Lane { leader: NodeId(1), class: Precedence::Second, tenant: TenantId(1), needs_key: false };
 
@@ -234,6 +231,5 @@ mod tests {
         let response = marked(&Answers { spacing_us: 5_000, answers: vec![Said::Unknown; 2] });
         assert!(read_answers(&response, 2).is_some() && read_answers(&response, 3).is_none());
         assert!((0..response.len()).all(|cut| read_answers(&response[..cut], 2).is_none()));
-        assert!(read_answers(&write(&Said::Invalid("input: unknown format".into())), 1).is_none());
     }
 }

@@ -46,6 +46,7 @@ fn placement_responses() {
     check::<placement::Placement>("placement-response", Json);
 }
 
+/// No line is retired. `Buckets` of keys, which only the first release sent, still decodes and is refused.
 #[test]
 fn store_requests() {
     check::<stores::Asked>("store-request", Postcard);

@@ -43,6 +43,7 @@ mod site;
 mod snapshots;
 mod stores;
 mod transfer;
+mod upgrade;
 mod versions;
 
 pub use leader_term::{Passed, Reign};
@@ -135,7 +136,7 @@ pub struct ClusterConfig {
     /// The replicated log.
     pub log: tidegate_replica::Config,
     /// The newest version of the deciding code that this node may be asked to decide by ([`SEM_VERSION`]). A smaller one holds
-    /// all nodes back, so that the release before can return.
+    /// all nodes back, so that the release before can return, but never below [`tidegate_cell::cell::OLDEST_SERVED_VERSION`].
     pub decides: u32,
     /// The file that records which tenant lives in which cell. Without it that is the caller's to keep the same, everywhere and for ever.
     pub placement: Option<PathBuf>,
@@ -245,6 +246,8 @@ struct Inner {
     caught_up: AtomicBool,
     /// Whether it has once tried to bring what is configured into the log.
     bootstrapped: AtomicBool,
+    /// Whether it has seen every tenant at a version that serves.
+    is_upgraded: AtomicBool,
     /// The term in which an operator wanted this node to lead.
     kept: AtomicU64,
     /// Whether the node drains.
@@ -294,6 +297,7 @@ impl Cluster {
             goal: OnceLock::new(),
             caught_up: AtomicBool::new(false),
             bootstrapped: AtomicBool::new(false),
+            is_upgraded: AtomicBool::new(false),
             kept: AtomicU64::new(0),
             leaving: AtomicBool::new(false),
             ended: AtomicBool::new(false),
@@ -397,12 +401,12 @@ impl Cluster {
         led && self.why_unfit().is_none() && cell.why_void().is_none() && self.has_caught_up(cell) && self.is_past_its_start()
     }
 
-    /// Whether this node has learnt of the removals and erasures that it missed before it started. Once true, it stays true.
+    /// Whether this node is upgraded, and has learnt of the removals and erasures that it missed before it started. Once true, it stays true.
     #[doc(hidden)]
     pub fn is_past_its_start(&self) -> bool {
         let has_log =
             self.inner.caught_up.load(Ordering::Acquire) || self.inner.cell.get().is_some_and(|cell| self.has_caught_up(cell));
-        has_log && self.knows_grants() && self.inner.depot.is_current()
+        has_log && self.inner.is_upgraded.load(Ordering::Acquire) && self.knows_grants() && self.inner.depot.is_current()
     }
 
     fn is_leaving(&self) -> bool {
@@ -471,6 +475,7 @@ impl Cluster {
         self.inner.runtime.spawn(self.clone().keep_comparing_shelves());
         self.inner.site.consensus.spawn(self.clone().keep_looking());
         self.inner.runtime.spawn(self.clone().keep_members());
+        self.inner.runtime.spawn(self.clone().upgrade_tenants());
         self.inner.runtime.spawn(self.clone().keep_versions());
     }
 
@@ -501,13 +506,7 @@ impl Cluster {
 
     /// What is configured stands in the log, as far as it could be brought there: nobody's readiness waits for it any more.
     pub fn end_bootstrap(&self) {
-        if !self.inner.bootstrapped.load(Ordering::Acquire) {
-            let cluster = self.clone();
-            self.inner.runtime.spawn(async move {
-                cluster.raise_new_tenants().await;
-                cluster.inner.bootstrapped.store(true, Ordering::Release);
-            });
-        }
+        self.inner.bootstrapped.store(true, Ordering::Release);
     }
 
     /// Whether this node leads and takes inputs.
@@ -542,7 +541,7 @@ impl Cluster {
     }
 
     /// Gives the others the text of a policy before its entry, which has its hash alone. Returns once a majority has it, or all have answered:
-    /// a release that does not know the question fetches it later.
+    /// the others fetch it later.
     pub async fn spread_text(&self, text: &str) {
         let (others, question) = (self.other_voting(), Question::Text(text.to_owned()));
         let answers: FuturesUnordered<_> = others.iter().map(|peer| self.ask(*peer, &question)).collect();

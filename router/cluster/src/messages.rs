@@ -119,7 +119,7 @@ pub(super) struct News {
     /// Its round trip to a majority, when it leads.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub round_trip: Option<std::time::Duration>,
-    /// Whether it takes forwarded inputs in batches.
+    /// Always true. A node of 0.4 forwards inputs one by one unless every other says so.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub takes_batches: bool,
     /// Digests that it has not told this peer yet: tenant, entry, state, outputs.

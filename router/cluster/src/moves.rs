@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_cell::cell::{CellHandle, Stay};
-use tidegate_core::tenant::{MOVES_MAX, MOVES_SINCE};
+use tidegate_core::tenant::MOVES_MAX;
 use tidegate_core::{Abode, Tenant};
 use tidegate_model::input::{Input, MoveAct};
 use tidegate_model::internal::ShardId;
@@ -49,15 +49,6 @@ pub enum MoveError {
     /// No such tenant.
     #[error("no cell of this node has this tenant")]
     NoTenant,
-    /// Some node could not read the entries.
-    #[error(
-        "the tenant uses routing logic version {version}, and moves need version {MOVES_SINCE}: upgrade every node and remove \
-         any `decide_by` setting"
-    )]
-    Held {
-        /// Its version of the deciding code.
-        version: u32,
-    },
     /// Its route is as long as one can be.
     #[error("the tenant has reached the limit of {MOVES_MAX} moves: move its cell's leader or the other tenants instead")]
     TooOften,
@@ -287,10 +278,8 @@ impl Cluster {
         let [from, to] = [from, to].map(|cell| self.atlas().shard().global_cell(cell));
         let export = Input::Move(MoveAct::Export { number: before as u32 + 1, from, to });
         let cell = left.inner.cell.get().ok_or(MoveError::NotOver)?;
-        match cell.query(tenant, Tenant::version).await {
-            Ok(version) if version < MOVES_SINCE => return Err(MoveError::Held { version }),
-            Err(PortError::Unknown) => return Err(MoveError::NoTenant),
-            _ => {}
+        if cell.query(tenant, |_| ()).await == Err(PortError::Unknown) {
+            return Err(MoveError::NoTenant);
         }
         let moved = async {
             let outcome = loop {

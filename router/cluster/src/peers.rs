@@ -6,7 +6,7 @@
 
 use super::messages::{Answer, News, Question, Written, read, write};
 use super::stores::webhooks;
-use super::{Cluster, members};
+use super::{Cluster, members, upgrade};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -216,10 +216,11 @@ impl Cluster {
         let mut peers = self.inner.peers.lock();
         let peer = peers.entry(from).or_default();
         self.inner.depot.gaps.fetch_add(u64::from(!peer.is_in_touch()), Ordering::AcqRel);
+        if upgrade::is_too_old(&news) && !(peer.is_there() && upgrade::is_too_old(&peer.news)) {
+            tracing::error!("{}", upgrade::too_old(&self.name_of(from).unwrap_or_else(|| from.to_string())));
+        }
         (peer.heard, peer.skew_ms) = (Some(Instant::now()), skew_ms);
         peer.news = News { digests: Vec::new(), ..news };
-        drop(peers);
-        self.inner.forwarder.is_enabled.store(self.all_take_batches(), Ordering::Relaxed);
     }
 
     /// Whether a peer was heard so lately that this node cannot have missed a write of its since.

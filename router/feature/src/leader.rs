@@ -1,7 +1,7 @@
 //! [`Leader`]: the one way to have the leader of the first cell do something, from any data node.
 //!
 //! A message names its topic in place of an HTTP method. Topics have a space, which no method has, so a provider's callback cannot
-//! pose as one. Nodes of earlier releases exchange the same messages.
+//! pose as one.
 
 use crate::forwarded::{Operations, Topic};
 use crate::routes::{Handler, Reply, Request};

@@ -20,7 +20,7 @@ pub mod internal {
         Access, Conditions, Declaration, Declared, Endpoint, PathParameter, Reply, Request, Route, RouteGroup,
     };
     pub use crate::routes::{KEY_BYTES_MAX, PAGE_ROWS_MAX, Paging, path_parameter, person_id};
-    pub use tidegate_cluster::internal::{Mode, RecordError, RecordLock, RecordStore, TRIES};
+    pub use tidegate_cluster::internal::{RecordError, RecordLock, RecordStore, TRIES};
 
     /// The registry of stored data.
     pub mod kinds {

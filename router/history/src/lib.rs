@@ -40,7 +40,6 @@ mod retention;
 mod rewind;
 mod rollback;
 mod rows;
-mod schema;
 mod search;
 mod senders;
 mod shards;
@@ -53,6 +52,7 @@ mod tenant;
 mod timeline;
 mod traffic;
 mod trial;
+mod upgrade;
 mod words;
 mod workers;
 

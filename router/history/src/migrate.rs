@@ -4,7 +4,7 @@
 //! a node goes on from the same entry. The source is not changed.
 
 use crate::sql::{Access, Db, Pool, Row, Value, params};
-use crate::{Database, Error, Settings, schema, store};
+use crate::{Database, Error, Settings, store, upgrade};
 use std::path::Path;
 use tidegate_model::internal::ShardId;
 use tidegate_model::{CellId, TenantId, Timestamp};
@@ -85,7 +85,7 @@ pub fn migrate(from: &Path, to: &Settings, progress: &dyn Fn(u64, u64)) -> Resul
     let mut target = Pool::new(database, to.schema.clone()).connect()?;
     target.begin(Access::Write)?;
     // Its lock keeps out other runs, and nodes that start, until the commit.
-    schema::upgrade(&mut *target, to.schema.as_deref())?;
+    upgrade::apply(&mut *target, to.schema.as_deref())?;
     let shard = shards_of(&mut *source).map_err(MigrationError::Source)?.pop().unwrap_or_default();
     let migrated = crate::shards::task_of(shard, MIGRATED);
     if store::progress(&mut *target, TenantId(0), &migrated)?.1 == identity {
@@ -154,8 +154,8 @@ fn open_source(path: &Path) -> Result<(Box<Db>, Vec<Table>, u64), Error> {
     std::fs::metadata(path)?;
     let mut db = Pool::new(Database::Sqlite(path.to_owned()), None).connect()?;
     db.begin(Access::Write)?;
-    schema::upgrade(&mut *db, None)?;
-    let mut tables = schema::tables().map(|name| Table::describe(&mut *db, name)).collect::<Result<Vec<_>, _>>()?;
+    upgrade::apply(&mut *db, None)?;
+    let mut tables = upgrade::tables().map(|name| Table::describe(&mut *db, name)).collect::<Result<Vec<_>, _>>()?;
     // Copying the contacts changes this table, so it is copied and compared before them.
     tables.sort_by_key(|table| table.name != "contact_sum");
     let mut identity = Checksum::default();

@@ -2,7 +2,7 @@
 
 use crate::projector::Cursor;
 use crate::sql::{Access, Db, Pool, READERS_MAX, WRITERS_MAX, open_untouched, params};
-use crate::{Database, Error, Settings, schema};
+use crate::{Database, Error, Settings, upgrade};
 use std::ops::RangeInclusive;
 use std::path::Path;
 use tidegate_model::{Seq, Timestamp};
@@ -69,7 +69,7 @@ impl Settings {
         if !["UTF8", "SQL_ASCII"].contains(&encoding.as_str()) {
             return Err(Error::Misconfigured(format!("its encoding is {encoding}; create a database with ENCODING 'UTF8'")));
         }
-        schema::upgrade(&mut *db, self.schema.as_deref())?;
+        upgrade::apply(&mut *db, self.schema.as_deref())?;
         // The tables may exist, and belong to another user. Dropping the connection rolls everything back.
         db.script("UPDATE log_cursor SET seq = seq WHERE false")
     }
@@ -98,7 +98,7 @@ pub fn inspect(settings: &Settings, dir: &Path, wall_ms: fn() -> u64) -> Result<
     let skew_ms = theirs.map(|theirs| theirs.wrapping_sub(theirs.max(before).min(wall_ms())).cast_signed());
     let lacking =
         "SELECT r FROM unnest(ARRAY['SELECT', 'INSERT', 'UPDATE', 'DELETE']) r WHERE NOT has_table_privilege(to_regclass(?1), r)";
-    for table in schema::tables() {
+    for table in upgrade::tables() {
         let rights = db.all(lacking, params![table], |row| row.text(0).to_owned())?.join(", ");
         if !rights.is_empty() {
             return Err(Error::Misconfigured(format!("the user lacks {rights} on the table {table}; grant these rights")));
@@ -119,7 +119,7 @@ fn contents(db: &mut Db, count: &str) -> Result<(Tables, Cursor), Error> {
     if db.int(count, params![])? == Some(0) {
         return Ok((Tables::Missing, Cursor::default()));
     }
-    let tables = if schema::version(db)? < schema::NEWEST { Tables::Older } else { Tables::Current };
+    let tables = if upgrade::version(db)? < upgrade::NEWEST { Tables::Older } else { Tables::Current };
     let cursors = db.all("SELECT seq, at_ms FROM log_cursor WHERE cell = 1", params![], |row| Cursor {
         seq: Seq(row.int(0)),
         at: Timestamp(row.int(1)),

@@ -37,8 +37,9 @@ pub mod internal {
 
     /// The record store.
     pub mod records {
-        pub use crate::documents::ordered::{Convert, Converted, Merging, Ordered, WithRecords, is_merged, record_of};
-        pub use crate::documents::transaction::{Transaction, Written};
+        pub use crate::documents::ordered::{Ordered, WithRecords, is_merged, record_of};
+        pub use crate::documents::transaction::Transaction;
+        pub use crate::documents::upgrade::Convert;
         pub use crate::records::*;
     }
 

@@ -11,7 +11,7 @@ use tidegate_model::port::PortError;
 use tidegate_router::cluster::Cluster;
 use tidegate_router::http::Problem;
 use tokio::sync::watch;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 /// Paths that read a tenant's state without naming a position in it.
 const PATHS: [&str; 7] = ["/v1/tenants", "/v1/users", "/v1/tokens", "/v1/desk/", "/v1/auth/", "/v1/voice/", "/v1/web/files"];
@@ -21,6 +21,9 @@ const GRANTS: [&str; 5] = ["/v1/users", "/v1/tokens", "/v1/auth/password", "/v1/
 const ACCOUNTS: [&str; 3] = ["/v1/web/", "/v1/mail/", "/v1/callbacks/"];
 /// After this, as during an election, the node answers from what it has.
 const WAIT_MAX: Duration = Duration::from_secs(1);
+/// How long a request waits for a new or just upgraded node's records, and how often it looks.
+const RECORDS_WAIT_MAX: Duration = Duration::from_secs(10);
+const RECORDS_LOOK: Duration = Duration::from_millis(20);
 
 /// Makes `routes` wait. `started` is true once the resources that changed while the node was down are in force.
 #[inline(never)]
@@ -40,6 +43,14 @@ async fn catch_up(
     }
     if !PATHS.iter().any(|path| request.uri().path().starts_with(path)) {
         return next.run(request).await;
+    }
+    let records = async {
+        while cluster.awaits_records() {
+            sleep(RECORDS_LOOK).await;
+        }
+    };
+    if timeout(RECORDS_WAIT_MAX, records).await.is_err() {
+        return busy();
     }
     let (path, method) = (request.uri().path(), request.method());
     let is_write = ![Method::GET, Method::DELETE].contains(method) || path.ends_with("/callback");

@@ -1,17 +1,17 @@
 //! [`TenantStore`]: a tenant's records of one [`Family`], which may be large and which only the leader of the first cell changes.
 //!
-//! Each is a compressed row of the record store under `kind/key`. Until a cluster has that, they are in `paged`.
+//! Each is a compressed row of the record store under `kind/key`.
 
+use crate::family::Family;
 use crate::feature::Context;
-use crate::paged::{Family, PagedStore, Replicas, no_leader, not_confirmed, unreadable};
+use crate::replicas::{Replicas, no_leader, not_confirmed};
 use parking_lot::Mutex;
 use std::io;
 use std::sync::Arc;
 use tidegate_feature::internal::{deflate, inflate};
-use tidegate_handler::internal::{Action, Change, Error, Record, Result, Store, text};
+use tidegate_handler::internal::{Action, Change, Error, ErrorKind, Record, Result, Store, text};
 use tidegate_model::TenantId;
-use tidegate_router::internal::records::{Mode, RecordDb, RecordStore, Row, Step, record_of};
-use tokio::runtime::Handle;
+use tidegate_router::internal::records::{RecordDb, RecordStore, Row, Step};
 
 /// What a record counts for at least.
 const RECORD_BYTES_MIN: u64 = 4 << 10;
@@ -20,16 +20,14 @@ const RECORD_BYTES_MIN: u64 = 4 << 10;
 #[derive(Clone)]
 pub struct Stores {
     records: RecordStore,
-    runtime: Handle,
 }
 
 /// A tenant's records. A node must have only one that writes them. Every method may block.
 pub struct TenantStore {
     family: Family,
     tenant: TenantId,
-    node: Stores,
+    store: RecordStore,
     replicas: Arc<dyn Replicas>,
-    paged: PagedStore,
     /// The most bytes, and the error for a change that would add more.
     limit: Option<(u64, Error)>,
     /// The term and the last revision that its owner has read or written. It is held during a change.
@@ -37,15 +35,14 @@ pub struct TenantStore {
 }
 
 impl Stores {
-    /// Call it within the runtime.
+    /// Those of this node.
     pub fn new(context: &Context) -> Self {
-        Self { records: context.records(), runtime: Handle::current() }
+        Self { records: context.records() }
     }
 
     /// A store without a limit.
     pub fn of(&self, family: Family, tenant: TenantId, replicas: Arc<dyn Replicas>) -> TenantStore {
-        let paged = PagedStore::new(family, tenant, self.records.documents().shelf(), Arc::clone(&replicas));
-        TenantStore { family, tenant, node: self.clone(), replicas, paged, limit: None, seen: Mutex::default() }
+        TenantStore { family, tenant, store: self.records.clone(), replicas, limit: None, seen: Mutex::default() }
     }
 }
 
@@ -53,12 +50,7 @@ impl TenantStore {
     /// Refuses changes that grow the records past so many compressed bytes.
     #[must_use]
     pub fn limited(self, bytes_max: u64, refusal: Error) -> Self {
-        Self { paged: self.paged.limited(bytes_max, refusal.clone()), limit: Some((bytes_max, refusal)), ..self }
-    }
-
-    /// Where the records are. They stay there while the result is held.
-    pub fn mode(&self) -> Result<Mode> {
-        self.node.runtime.block_on(self.node.records.mode()).map_err(|_| no_leader())
+        Self { limit: Some((bytes_max, refusal)), ..self }
     }
 
     fn read<T>(&self, read: io::Result<T>) -> Result<T> {
@@ -66,14 +58,11 @@ impl TenantStore {
     }
 
     /// The record store, with all that was written before this node's term.
-    fn records(&self) -> Result<Option<&RecordDb>> {
-        let Some(records) = self.node.records.records() else { return Ok(None) };
+    fn records(&self) -> Result<&RecordDb> {
+        let records = self.store.records().ok_or_else(no_leader)?;
         self.replicas.take_over(self.replicas.term(self.tenant)?)?;
-        let root = record_of(&self.family.root_name(self.tenant), None);
-        match self.read(records.get(self.tenant, root.kind, &root.key))? {
-            Some(_) => self.read(Err(io::Error::other("they were damaged before their import"))),
-            None => Ok(Some(records)),
-        }
+        self.read(self.family.check_imported(records, self.tenant))?;
+        Ok(records)
     }
 
     fn outline(&self, records: &RecordDb, prefix: &str) -> Result<Vec<(Vec<u8>, u64, u64)>> {
@@ -82,17 +71,12 @@ impl TenantStore {
 
     /// What the tenant stores.
     pub fn bytes(&self) -> u64 {
-        let Some(records) = self.node.records.records() else { return self.paged.bytes() };
+        let Some(records) = self.store.records() else { return 0 };
         self.outline(records, "").unwrap_or_default().iter().map(|(.., bytes)| RECORD_BYTES_MIN.max(*bytes)).sum()
     }
 
-    /// Drops what it has in memory.
-    pub fn forget(&self) {
-        self.paged.forget();
-    }
-
     fn last_revision(&self) -> Option<u64> {
-        self.node.records.records()?.last_revision(self.tenant, self.family.root_kind()).ok()
+        self.store.records()?.last_revision(self.tenant, self.family.root_kind()).ok()
     }
 
     /// Notes that its owner has read everything in this term.
@@ -102,28 +86,22 @@ impl TenantStore {
 
     /// Whether nobody else has written since that reading.
     pub fn is_unchanged(&self, term: u64) -> bool {
-        match self.node.records.records() {
-            Some(_) => self.last_revision().is_some_and(|revision| *self.seen.lock() == Some((term, revision))),
-            None => self.paged.is_unchanged(term),
-        }
+        self.last_revision().is_some_and(|revision| *self.seen.lock() == Some((term, revision)))
     }
 
     /// That of a record, or 0 if there is none.
     pub fn revision(&self, kind: &str, key: &str) -> Result<u64> {
-        let Some(records) = self.records()? else { return self.paged.revision(kind, key) };
+        let records = self.records()?;
         Ok(self
             .read(records.get(self.tenant, self.family.root_kind(), format!("{kind}/{key}").as_bytes()))?
             .map_or(0, |row| row.revision))
     }
 
     /// Commits, if this node's term is still the one in which the caller read what it changes. `others` are steps on records of other
-    /// kinds, which only [`Mode::Ordered`] has.
-    pub fn commit_in(&self, mode: &Mode, read_in: Option<u64>, changes: Vec<Change>, others: Vec<Step>) -> Result<u64> {
-        if let Mode::Merging(_) = mode {
-            return self.paged.commit_in(read_in, changes);
-        }
+    /// kinds.
+    pub fn commit_in(&self, read_in: Option<u64>, changes: Vec<Change>, others: Vec<Step>) -> Result<u64> {
         let mut seen = self.seen.lock();
-        let records = self.records()?.ok_or_else(no_leader)?;
+        let records = self.records()?;
         let term = self.replicas.term(self.tenant)?;
         if read_in.is_some_and(|read_in| read_in != term) {
             return Err(Error::busy(text("The cluster's leader has changed. Try again.", "集群主节点已变更，请重试。")));
@@ -161,14 +139,14 @@ impl TenantStore {
 
 impl Store for TenantStore {
     fn get(&self, kind: &str, key: &str) -> Result<Option<Record>> {
-        let Some(records) = self.records()? else { return self.paged.get(kind, key) };
+        let records = self.records()?;
         let row = self.read(records.get(self.tenant, self.family.root_kind(), format!("{kind}/{key}").as_bytes()))?;
         row.map(|row| Ok(Record { revision: row.revision, bytes: self.read(inflate(&row.body.unwrap_or_default()))?.into() }))
             .transpose()
     }
 
     fn keys(&self, kind: &str) -> Result<Vec<String>> {
-        let Some(records) = self.records()? else { return self.paged.keys(kind) };
+        let records = self.records()?;
         let prefix = format!("{kind}/");
         Ok(self
             .outline(records, &prefix)?
@@ -178,6 +156,17 @@ impl Store for TenantStore {
     }
 
     fn commit(&self, changes: Vec<Change>) -> Result<u64> {
-        self.commit_in(&self.mode()?, None, changes, Vec::new())
+        self.commit_in(None, changes, Vec::new())
     }
+}
+
+fn unreadable(tenant: TenantId, family: Family, error: &io::Error) -> Error {
+    tracing::warn!(%tenant, ?family, "stored records cannot be read: {error}");
+    Error::new(
+        ErrorKind::Internal,
+        text(
+            "The stored data cannot be read on this node. If this lasts, restore the node from a backup.",
+            "本节点无法读取已保存的数据。如果持续出现，请从备份恢复节点。",
+        ),
+    )
 }

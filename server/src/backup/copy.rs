@@ -3,7 +3,7 @@
 use super::check::{Checked, check};
 use super::manifest::{Holds, Link, Manifest, Stored};
 use super::taken::{create, pour, settled};
-use super::{DATA, EVENTS, KEYS, is_log, is_passing, log_of, of_each_cell, paged, removals, top};
+use super::{DATA, EVENTS, KEYS, is_log, is_passing, log_of, of_each_cell, removals, top};
 use crate::data_dir;
 use anyhow::{Context, anyhow, ensure};
 use indicatif::ProgressBar;
@@ -183,13 +183,7 @@ impl Copier<'_> {
             }
         };
         (self.manifest.node, self.manifest.entries) = (checked.node, checked.entries);
-        let mut last_pieces = BTreeMap::new();
         for path in files(self.from, "")? {
-            if let Some((family, tenant, piece)) = paged::document(&path) {
-                let last = last_pieces.entry((family, tenant)).or_insert(0);
-                *last = piece.unwrap_or(0).max(*last);
-                continue;
-            }
             let (top, name) = (top(&path), data_dir::within(&path).strip_prefix(log));
             let is_copied = CURSORS.contains(&top)
                 || [EVENTS, HISTORY].contains(&top)
@@ -197,9 +191,6 @@ impl Copier<'_> {
             if !is_copied && top != KEYS && !is_of_record_store(&path) {
                 self.file(&path)?;
             }
-        }
-        for ((family, tenant), last_piece) in last_pieces {
-            paged::read(self.from, family, tenant, last_piece)?.iter().try_for_each(|(path, bytes)| self.bytes(path, bytes))?;
         }
         // After the documents, whose files an import removes only once the record store has them.
         self.database(&format!("{DOCUMENTS}/{RECORD_FILE}"), |from, to| Ok(copy_record_file(from, to)?))?;

@@ -14,7 +14,6 @@ pub(crate) mod installation;
 pub(crate) mod keys;
 mod manifest;
 mod online;
-mod paged;
 mod place;
 pub(crate) mod rebuild;
 pub(crate) mod removals;

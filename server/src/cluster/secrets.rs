@@ -65,6 +65,8 @@ struct State {
     /// The data key that the stores were opened with while `key` was unknown.
     guess: Option<Vec<u8>>,
     why_unready: Option<String>,
+    /// The nodes that were last reported as too old.
+    too_old: Vec<String>,
 }
 
 /// What a node tells the others, as JSON.
@@ -82,9 +84,9 @@ struct Notice {
 #[derive(Default)]
 struct Heard {
     notices: Vec<(Node, Notice)>,
-    /// Whether a node of an earlier release answered. Its data key is its secret.
-    has_earlier_release: bool,
     silent: Vec<Node>,
+    /// The names of those among the silent that run a release without notices.
+    too_old: Vec<String>,
 }
 
 impl Notice {
@@ -132,9 +134,6 @@ impl Heard {
         if let Some((holder, _)) = self.keys().next() {
             return self.key(&own.secrets()).ok_or_else(|| other_secret(holder));
         }
-        if self.has_earlier_release {
-            return Ok(DataKey::of_secret(&own.secret));
-        }
         let is_founder = |node: &Node| node.shard == Some(ShardId::FIRST) && !node.is_gateway;
         let secret = fingerprint(&own.secret);
         if let Some((node, _)) =
@@ -173,7 +172,8 @@ impl Secrets {
             Some((_, Found::Key(key))) => Some(key.clone()),
             _ => None,
         };
-        let state = State { membership: membership.clone(), since_ms: wall_ms(), key, guess: None, why_unready: None };
+        let state =
+            State { membership: membership.clone(), since_ms: wall_ms(), key, guess: None, why_unready: None, too_old: Vec::new() };
         let secrets = Arc::new(Self {
             wire,
             dir: data.map(|(dir, _)| dir.to_owned()),
@@ -265,7 +265,7 @@ impl Secrets {
             let heard = self.ask().await;
             let is_first_silent = heard.silent.iter().any(|node| Some(node.id) == first);
             let has_first_waited = heard.notices.iter().any(|(node, notice)| Some(node.id) == first && notice.has_guessed);
-            let is_settled = heard.keys().next().is_some() || heard.has_earlier_release || heard.silent.is_empty();
+            let is_settled = heard.keys().next().is_some() || heard.silent.is_empty();
             if is_settled || has_first_waited || began.elapsed() >= if is_first_silent { wait_for_first } else { WAIT_FOR_NODES } {
                 return heard;
             }
@@ -281,7 +281,10 @@ impl Secrets {
         for (node, answer) in nodes.into_iter().zip(answers) {
             match answer.map(|text| serde_json::from_slice(&text)) {
                 Ok(Ok(notice)) => heard.notices.push((node, notice)),
-                Err(WireError::Refused(Refused::Unknown)) => heard.has_earlier_release = true,
+                Err(WireError::Refused(Refused::Unknown)) => {
+                    heard.too_old.push(node.name.clone());
+                    heard.silent.push(node);
+                }
                 _ => heard.silent.push(node),
             }
         }
@@ -300,6 +303,10 @@ impl Secrets {
 
     async fn compare(&self) {
         let heard = self.ask().await;
+        let reported = std::mem::replace(&mut self.state.write().too_old, heard.too_old.clone());
+        for node in heard.too_old.iter().filter(|node| !reported.contains(node)) {
+            tracing::error!("{}", tidegate_router::internal::too_old(node));
+        }
         let _changing = self.changing.lock().await;
         if *self.must_restart.borrow() {
             return;

@@ -16,6 +16,7 @@ use std::time::Duration;
 use tidegate_core::SEM_VERSION;
 use tidegate_model::internal::ShardId;
 use tidegate_model::{CellId, NodeId, TenantId};
+use tidegate_router::cell::OLDEST_SERVED_VERSION;
 use tidegate_router::cluster::CELLS_MAX;
 use tidegate_wire::{Identity, KeyId};
 
@@ -182,11 +183,11 @@ pub(super) fn read_cluster(base: &Path, file: &File, accounts: &Accounts, faults
         faults.add(&at.then("listen"), "cluster.listen", problem);
     }
     let decides = cluster.decide_by.unwrap_or(SEM_VERSION);
-    if !(1..=SEM_VERSION).contains(&decides) {
+    if !(OLDEST_SERVED_VERSION..=SEM_VERSION).contains(&decides) {
         faults.add(
             &at.then("decide_by"),
             "cluster.decide_by",
-            format!("must be 1 to {SEM_VERSION} in this release, found {decides}"),
+            format!("must be {OLDEST_SERVED_VERSION} to {SEM_VERSION} in this release, found {decides}"),
         );
     }
     let digest: [u8; 32] = Sha256::digest(cluster.name.as_bytes()).into();

@@ -167,7 +167,7 @@ pub struct Cluster {
     /// UDP address to listen on, as HOST:PORT; defaults to this node's address in the node list.
     #[serde(default)]
     pub listen: Option<String>,
-    /// Highest routing logic version to use; defaults to the newest in this release. A lower value holds back all nodes, so that
+    /// Highest routing logic version to use, at least 11; defaults to the newest in this release. A lower value holds back all nodes, so that
     /// you can roll back to the previous release.
     #[serde(default)]
     pub decide_by: Option<u32>,

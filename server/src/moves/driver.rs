@@ -163,7 +163,6 @@ impl Turn<'_> {
             Step::Remove => {
                 // Another cell's replica may be behind, and the row may be old.
                 self.moves.cluster.catch_up_all().await.ok().filter(|()| !self.moves.has_tenant(tenant))?;
-                let _mode = self.moves.records.mode().await.ok()?;
                 work.transfer.remove_copies(moves_along).await?;
                 self.moves.records.clear(tenant, &[super::records::fence(tenant, move_number, &work.transfer)]).await.ok()
             }

@@ -56,7 +56,7 @@ pub(super) enum Read {
     FollowKeys,
     ChangedKeys(Feed),
     List(Listing, Option<u128>),
-    /// With the digests of what the reader has.
+    /// A target of 0.4 asks this after `Records` has failed. It is refused, and asks for those again.
     Documents(Vec<u64>),
     Files(Vec<u64>),
     /// A file's record, and how many bytes the reader has.

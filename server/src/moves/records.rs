@@ -1,25 +1,19 @@
 //! A moving tenant's records: the source gives what has changed since a cursor, and the target writes it by batches.
-//!
-//! A source that has no record store yet gives documents. A target that has one converts them as its own import did.
 
 use super::Moves;
 use super::copy::Source;
 use super::messages::{Read, encode};
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use tidegate_model::TenantId;
-use tidegate_router::internal::moves::{Differing, Transfer};
-use tidegate_router::internal::records::{Cursor, Mode, Row, Step, WithRecords as _};
-use tidegate_router::replicated::{Name, Object};
+use tidegate_router::internal::moves::Transfer;
+use tidegate_router::internal::records::{Cursor, Row, Step, WithRecords as _};
 use tokio::task::spawn_blocking;
 
 /// About the bytes of a page, whose last record may be much longer, and the most of one answer.
 const PAGE_BYTES: usize = 768 << 10;
 const PART_BYTES: usize = 2 << 20;
-/// Converted documents in one batch.
-const ROWS_AT_ONCE: usize = 5_000;
 
 /// A part of an encoded page.
 #[derive(Serialize, Deserialize)]
@@ -52,10 +46,6 @@ impl Moves {
 pub(super) struct RecordCopier {
     /// None until the source has given a record.
     cursor: Option<Cursor>,
-    /// The documents that it gave before that, their digests, and whether the record store has them as they are.
-    documents: BTreeMap<Name, Object>,
-    digests: Vec<u64>,
-    has_converted: bool,
 }
 
 impl Source {
@@ -84,11 +74,7 @@ impl RecordCopier {
     /// Copies all that the source had at the call.
     pub(super) async fn pass(&mut self, source: &Source, to: &Transfer) -> Option<()> {
         loop {
-            let Some((rows, is_last)) = source.page(self.cursor.as_ref().unwrap_or(&Cursor::new())).await else {
-                return if self.cursor.is_none() { self.copy_documents(source, to).await } else { None };
-            };
-            // A tenant with records can come only to a shard whose nodes all know them, and that is about to import its own.
-            matches!(source.moves.records.mode().await.ok()?, Mode::Ordered).then_some(())?;
+            let (rows, is_last) = source.page(self.cursor.as_ref().unwrap_or(&Cursor::new())).await?;
             if self.cursor.is_none() {
                 source.clear(to).await?;
             }
@@ -98,31 +84,6 @@ impl RecordCopier {
             }
             self.cursor.get_or_insert_default().extend(reached);
             if is_last {
-                return Some(());
-            }
-        }
-    }
-
-    async fn copy_documents(&mut self, source: &Source, to: &Transfer) -> Option<()> {
-        loop {
-            let changed: Differing<Object> = source.read(Read::Documents(self.digests.clone())).await?;
-            self.has_converted &= changed.items.is_empty();
-            self.documents.extend(changed.items.iter().map(|object| (object.name, object.clone())));
-            let mode = source.moves.records.mode().await.ok()?;
-            if let Mode::Merging(_) = mode {
-                to.put_documents(changed.items).await?;
-            } else if changed.is_last && !self.has_converted {
-                let tenant = source.tenant;
-                let objects = self.documents.values().cloned().collect();
-                let rows = spawn_blocking(move || crate::records::convert(tenant, objects)).await.ok()?;
-                source.clear(to).await?;
-                for rows in rows.chunks(ROWS_AT_ONCE) {
-                    source.write(to, rows.to_vec()).await?;
-                }
-                self.has_converted = true;
-            }
-            self.digests = changed.digests;
-            if changed.is_last {
                 return Some(());
             }
         }

@@ -8,9 +8,10 @@ use std::sync::{Arc, Weak};
 use tidegate_core::tenant::MOVES_MAX;
 use tidegate_history::internal::database_id;
 use tidegate_http::Problem;
-use tidegate_model::internal::{ShardId, since};
+use tidegate_model::internal::ShardId;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{CellId, Millis, TenantId};
+use tidegate_router::cell::OLDEST_SERVED_VERSION;
 use tidegate_router::internal::moves::{MoveDelay, MovePhase, RebalancePlan, TenantMove, TenantMoves, TenantRestore, reserve_home};
 use tidegate_router::node::CreateTenantError;
 
@@ -156,8 +157,7 @@ impl Moves {
                        nodes' logs, or add a shard with a new id";
             return Some(Err(why.to_owned()));
         }
-        let standings = self.cluster.standings();
-        let decides = standings.iter().filter(|node| node.silent.is_some()).map(|node| node.decides).min()?;
+        let decides = self.cells.agreed_version().await;
         if let Some(why) = obstacle(&profile, (self.database().await?, self.bucket.as_deref()), decides) {
             return Some(Err(why));
         }
@@ -207,7 +207,7 @@ fn obstacle(tenant: &Profile, (database, bucket): (Option<String>, Option<&str>)
         "the shards use different PostgreSQL databases, and the history does not move; give both the same one in [history]"
     } else if tenant.bucket.is_some() && tenant.bucket.as_deref() != bucket {
         "the tenant's files are in a bucket that the target shard does not use; give both shards the same [storage]"
-    } else if tenant.version < since::DELETION || tenant.version > decides {
+    } else if tenant.version < OLDEST_SERVED_VERSION || tenant.version > decides {
         "a node runs an older release; upgrade every node of both shards and remove any `decide_by` setting"
     } else if tenant.moves >= MOVES_MAX {
         return Some(format!("the tenant has reached the limit of {MOVES_MAX} moves; move other tenants instead"));
@@ -225,7 +225,7 @@ mod tests {
     #[test]
     fn a_move_that_could_not_finish_is_refused_with_its_reason() {
         let why = |change: fn(&mut Profile), database: Option<&str>| {
-            let (version, database_id) = (since::DELETION, Some("one".to_owned()));
+            let (version, database_id) = (OLDEST_SERVED_VERSION, Some("one".to_owned()));
             let mut tenant = Profile { limits: Limits::SMALL, version, moves: 0, database: database_id, bucket: None };
             change(&mut tenant);
             obstacle(&tenant, (database.map(str::to_owned), None), version).unwrap_or_default()

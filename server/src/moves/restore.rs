@@ -20,7 +20,7 @@ use tidegate_model::limits::Limits;
 use tidegate_model::{CellId, TenantId, Timestamp};
 use tidegate_router::blobs::Lent;
 use tidegate_router::internal::moves::{Export, Listing, Residence, TenantRestore, Transfer, keep_policy_text};
-use tidegate_router::internal::records::{Mode, Row, Step};
+use tidegate_router::internal::records::{Row, Step};
 use tidegate_router::internal::repeat_removals;
 use tidegate_router::replicated::Object;
 use tokio::sync::watch;
@@ -173,10 +173,7 @@ impl Moves {
         let to = Transfer::new(cluster, tenant).ok_or(INTERRUPTED)?;
         let fence = fence(tenant, self.check_lost(tenant)?, &to);
         let stored = match piece {
-            Piece::Clear if matches!(self.records.mode().await, Ok(Mode::Ordered)) => {
-                self.records.clear(tenant, &[fence]).await.ok()
-            }
-            Piece::Clear => None,
+            Piece::Clear => self.records.clear(tenant, &[fence]).await.ok(),
             Piece::Keys(keys) => to.put_keys(keys).await,
             Piece::Listed(listing, number, objects) => to.put(listing, number, objects).await,
             Piece::File(record, parts) => store_file(&to, record, parts).await,

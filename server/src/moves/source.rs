@@ -110,10 +110,7 @@ impl Moves {
             Read::ChangedKeys(feed) if transfer.has_feed(feed) => encode(&Some(transfer.changed_keys(feed).await?)),
             Read::ChangedKeys(_) => encode(&None::<()>),
             Read::List(listing, after) => encode(&transfer.list(listing, after).await?),
-            // After the import there are none, which must not be taken for a tenant without any.
-            Read::Documents(known) => {
-                encode(&transfer.documents(known, moves_along).await.filter(|_| self.records.records().is_none())?)
-            }
+            Read::Documents(_) => None,
             Read::Records(cursor, at) => encode(&self.page_of_records(tenant, cursor, at).await?),
             Read::Files(known) => encode(&transfer.files(known).await?),
             Read::File(record, at) => encode(&transfer.lend(record, at).await),

@@ -312,7 +312,7 @@ impl Closer {
         if answers.iter().flatten().any(|answer| *answer != [0]) {
             return Ok(true);
         }
-        // A node that refuses is running, but starts or has an earlier release. The caller has seen that a majority is here.
+        // A node that refuses is running, but still starts. The caller has seen that a majority is here.
         let is_refused = answers.iter().any(|answer| matches!(answer, Err(WireError::Refused(_))));
         let is_overdue = self.silent_since.lock().entry(key).or_insert_with(Instant::now).elapsed() >= SILENCE_MAX;
         let is_decided = answers.iter().all(Result::is_ok) || is_overdue && !is_refused;

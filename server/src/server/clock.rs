@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_feature::internal::{Job, JobRunner};
 use tidegate_model::input::{Admin, Input};
-use tidegate_model::internal::since;
 use tidegate_model::output::Outcome;
 use tidegate_model::{Millis, TenantId, Term};
 use tidegate_router::log_time::ClockSource;
@@ -114,11 +113,9 @@ impl Corrections {
 
 /// Whether the tenant has this offset now.
 async fn tell(node: &NodeHandle, tenant: TenantId, offset_ms: i64) -> bool {
-    match node.query(tenant, |machine| (machine.version(), machine.clock_offset_ms())).await {
-        Ok((_, known_ms)) if !differ(known_ms, offset_ms) => true,
-        Ok((since::CLOCK_OFFSET.., _)) => {
-            matches!(node.submit(tenant, &Input::Admin(Admin::Clock { offset_ms })).await, Ok(Outcome::Done { .. }))
-        }
-        _ => false,
+    match node.query(tenant, |machine| machine.clock_offset_ms()).await {
+        Ok(known_ms) if !differ(known_ms, offset_ms) => true,
+        Ok(_) => matches!(node.submit(tenant, &Input::Admin(Admin::Clock { offset_ms })).await, Ok(Outcome::Done { .. })),
+        Err(_) => false,
     }
 }

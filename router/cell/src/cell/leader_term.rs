@@ -19,6 +19,9 @@ use tidegate_model::input::{Admin, Input};
 use tidegate_model::output::Output;
 use tidegate_model::{Millis, Seq, TenantId, Term};
 
+/// The oldest version of the deciding code by which a node serves. Older ones only replay their logs.
+pub const OLDEST_SERVED_VERSION: u32 = 11;
+
 /// What the proposer passes on to apply.
 pub(crate) enum Step {
     /// Durable entries.
@@ -56,8 +59,8 @@ pub(crate) struct Accession {
     pub first: Vec<Vec<u8>>,
 }
 
-/// The cell's own first entries of a term: the term to every tenant, tenants that the log does not know, and, when the node is `alone`, this
-/// release's version of the deciding code. Among several it is raised once all of them know it (`tidegate_cluster`).
+/// The cell's own first entries of a term: the term to every tenant, tenants that the log does not know, and the version of the deciding
+/// code. That is the newest when the node is `alone`. Among several it is the oldest that serves, until all know a newer one (`tidegate_cluster`).
 pub(crate) fn first_entries(
     seeds: &[TenantSeed],
     restore: Option<&Restore>,
@@ -72,11 +75,12 @@ pub(crate) fn first_entries(
         codec::encode(&mut bytes, tenant, input);
         entries.push(bytes);
     };
-    let version = Input::Admin(Admin::Version(SEM_VERSION));
+    let least = if alone { SEM_VERSION } else { OLDEST_SERVED_VERSION };
+    let version = Input::Admin(Admin::Version(least));
     // A term begins with at least one entry, so the first tenant counts even if it was deleted.
     for (_, (id, tenant)) in machines.iter().enumerate().filter(|(place, (_, tenant))| *place == 0 || !tenant.is_deleted()) {
         add(id, &Input::LeaderStarted { term, gap });
-        if alone && tenant.version() < SEM_VERSION {
+        if tenant.version() < least {
             add(id, &version);
         }
     }
@@ -85,9 +89,7 @@ pub(crate) fn first_entries(
         if machines.get(seed.id).is_none() && created.insert(seed.id) {
             add(seed.id, &Input::Admin(Admin::Limits(seed.limits)));
             add(seed.id, &Input::LeaderStarted { term, gap: Millis(0) });
-            if alone {
-                add(seed.id, &version);
-            }
+            add(seed.id, &version);
         }
     }
     entries

@@ -80,6 +80,7 @@ pub use explain::{Ask, ExplainError, Explained, TIME_MAX as EXPLAIN_TIME_MAX, ex
 pub use follow::{Follower, Reread, Rereader, Step};
 pub use handle::{CellHandle, DrainError, Drained};
 pub use ingress::{ENTRY_BYTES_MAX, Submitted};
+pub use leader_term::OLDEST_SERVED_VERSION;
 pub use log::{CellLog, Lease, LogStatus, Role, Turn};
 pub use machines::{Machines, ReplayError, Replayed};
 pub use memory::{MemoryLog, MemoryTap};

@@ -1,7 +1,7 @@
 //! Founds the record store's group once, and keeps its members those of the first cell.
 //!
 //! ```text
-//! every node supports it ─► each freezes its documents ─► one takes everybody's, imports them and founds ─► the others copy it
+//! each creates its database ─► one takes everybody's documents, imports them and founds ─► the others copy it
 //! ```
 //!
 //! The founder is the voter that has the records already, as after a restore, or else the one with the lowest id. It needs an answer
@@ -20,7 +20,6 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tidegate_journal::RealDisk;
-use tidegate_model::internal::since;
 use tidegate_model::wire::{ServiceId, WireError};
 use tidegate_model::{CellId, NodeId};
 use tidegate_replica::{Config, Group, Node, Otherwise, Retain, Role, Timing};
@@ -31,13 +30,11 @@ use tokio::time::{Instant, sleep};
 /// Between two looks, while something is about to happen and otherwise.
 const SOON: Duration = Duration::from_millis(25);
 const LATER: Duration = Duration::from_millis(500);
-/// How long a starting node waits to hear every other.
-const FIRST_NEWS: Duration = Duration::from_secs(3);
-/// How often an operator is told why the records cannot be changed.
+/// How often an operator is told what the node waits for.
 const TELL_EVERY: Duration = Duration::from_secs(10);
 const SWEEP_EVERY: Duration = Duration::from_secs(600);
 
-/// Keeps the tenants' documents in the record store from the time at which every node can. Call it once, for the first cell.
+/// Keeps the tenants' documents in the record store. The node is not ready until it has that. Call it once, for the first cell.
 /// `entropy` is random, and another at each start.
 pub fn keep_records(cluster: &Cluster, documents: Arc<Documents>, convert: Convert, entropy: u64) {
     let log = Arc::new(RecordLog::new(documents));
@@ -47,33 +44,13 @@ pub fn keep_records(cluster: &Cluster, documents: Arc<Documents>, convert: Conve
     }
 }
 
-/// The other voters' stages. A release without the record store, and a node that is starting, refuse the question.
+/// The other voters' stages. A node that is starting refuses the question.
 async fn stages(cluster: &Cluster, nodes: &BTreeSet<NodeId>) -> Vec<(NodeId, Result<Stage, WireError>)> {
     let stage = |node: NodeId| async move {
         let answer = ask(cluster, node, &Question::Stage, ANSWER_WAIT).await;
         (node, answer.and_then(|answer| if let Answer::Stage(stage) = answer { Ok(stage) } else { Err(WireError::Lost) }))
     };
     join_all(nodes.iter().copied().filter(|node| *node != cluster.me()).map(stage)).await
-}
-
-/// Whether every node is there and supports the record store, so that its group is about to be founded.
-pub(super) async fn is_due(cluster: &Cluster) -> bool {
-    let until = Instant::now() + FIRST_NEWS;
-    while cluster.known_by_all().is_none() && Instant::now() < until {
-        sleep(SOON).await;
-    }
-    cluster.known_by_all() >= Some(since::RECORD_STORE) && cluster.silent().is_empty()
-}
-
-/// Whether a majority has not left the documents, so that no record can have been acknowledged, and nobody has records to give.
-pub(super) async fn has_no_group(cluster: &Cluster) -> bool {
-    let (voters, majority) = cluster.voters();
-    let silent = cluster.silent();
-    let stages = stages(cluster, &voters.iter().copied().filter(|voter| !silent.contains(voter)).collect()).await;
-    let without =
-        stages.iter().filter(|(_, stage)| matches!(stage, Ok(Stage::Merging | Stage::Frozen) | Err(WireError::Refused(_))));
-    let has_records = stages.iter().any(|(_, stage)| matches!(stage, Ok(Stage::Imported | Stage::Member)));
-    !has_records && without.count() + usize::from(voters.contains(&cluster.me())) >= majority
 }
 
 struct Founding {
@@ -86,7 +63,6 @@ struct Founding {
 impl Founding {
     async fn run(self) {
         let mut told = Instant::now();
-        let began = Instant::now();
         let mut is_tidy = false;
         let group = loop {
             let joined = async {
@@ -105,14 +81,11 @@ impl Founding {
             if self.cluster.has_ended() {
                 return;
             }
-            let is_merging = self.log.stage() == Stage::Merging;
-            if is_merging {
+            if told.elapsed() > TELL_EVERY {
                 told = Instant::now();
-            } else if told.elapsed() > TELL_EVERY {
-                told = Instant::now();
-                tracing::warn!("customers, campaigns and settings cannot be changed until the record store has started: {why}");
+                tracing::warn!("this node does not serve until the record store has started: {why}");
             }
-            sleep(if is_merging && began.elapsed() > TELL_EVERY { LATER } else { SOON }).await;
+            sleep(SOON).await;
         };
         tokio::spawn(Arc::clone(&self.log).keep_applying(group.clone()));
         let mut swept = Instant::now();
@@ -136,19 +109,10 @@ impl Founding {
         }
         let status = cluster.status();
         let own = self.log.stage();
-        // Until the documents are frozen, every listed node counts, also one that has no vote yet.
-        let listed = if own == Stage::Merging { cluster.voting() } else { Vec::new() };
-        let asked = stages(cluster, &status.voters.iter().copied().chain(listed).collect()).await;
+        let asked = stages(cluster, &status.voters.iter().copied().collect()).await;
         let stages: Vec<(NodeId, Stage)> = asked.iter().filter_map(|(node, stage)| Some((*node, *stage.as_ref().ok()?))).collect();
         let have_all_answered = stages.len() == asked.len() && !status.voters.is_empty() && !status.is_joint;
-        let furthest = stages.iter().map(|(_, stage)| *stage).max().unwrap_or(Stage::Merging);
-        if own == Stage::Merging
-            && (furthest > Stage::Merging || have_all_answered && cluster.known_by_all() >= Some(since::RECORD_STORE))
-        {
-            let documents = Arc::clone(&documents);
-            blocking(move || documents.ordered().freeze().map(drop)).await??;
-        }
-        if furthest == Stage::Member {
+        if stages.iter().any(|(_, stage)| *stage == Stage::Member) {
             self.start_replica(Otherwise::Wait).await?;
             return Ok(self.log.group().cloned());
         }
@@ -259,8 +223,9 @@ impl Founding {
     }
 }
 
-/// Removes what a killed node may have left. Blocking.
+/// Creates the database, and removes what a killed node may have left. Blocking.
 fn tidy(documents: &Documents) -> io::Result<()> {
+    documents.ordered().database()?;
     documents.ordered().remove_objects()?;
     remove_copies(documents.ordered().directory(), true)
 }

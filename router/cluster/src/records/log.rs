@@ -28,8 +28,6 @@ const KEPT_BYTES: usize = 32 << 20;
 /// How long a proposal may take before it is made again.
 const OUTCOME_WAIT: Duration = Duration::from_secs(3);
 const BARRIER_WAIT: Duration = Duration::from_secs(4);
-/// How long a starting node is not ready for the sake of a group that is about to be founded.
-const FOUNDING_WAIT: Duration = Duration::from_secs(10);
 const AFTER_FAILURE: Duration = Duration::from_secs(1);
 const HAND_OVER: Duration = Duration::from_secs(1);
 
@@ -48,7 +46,6 @@ pub(crate) struct RecordLog {
     pub(super) replaced: Notify,
     applied: watch::Sender<u64>,
     waiting: Mutex<HashMap<u128, watch::Sender<Applied>>>,
-    began: Instant,
 }
 
 /// Ends a wait for an outcome, also when its future is dropped.
@@ -70,7 +67,6 @@ impl RecordLog {
             replaced: Notify::new(),
             applied: watch::Sender::new(0),
             waiting: Mutex::default(),
-            began: Instant::now(),
         }
     }
 
@@ -85,7 +81,7 @@ impl RecordLog {
             // Its replica is about to start.
             None if ordered.records().is_some() && ordered.directory().join(RECORD_LOG).exists() => Stage::Member,
             _ if ordered.records().is_some() || self.is_importing.load(Ordering::Acquire) => Stage::Imported,
-            _ if ordered.is_frozen() => Stage::Frozen,
+            _ if ordered.has_database() => Stage::Frozen,
             _ => Stage::Merging,
         }
     }
@@ -178,12 +174,6 @@ impl RecordLog {
 
     /// See [`Cluster::catch_up_on_records`].
     pub(super) async fn catch_up(&self, cluster: &Cluster) -> bool {
-        // Were a new cluster ready before its group, a node that dies then would be left out, and the group would need both others.
-        let awaits_founding = async || self.began.elapsed() < FOUNDING_WAIT && super::founding::is_due(cluster).await;
-        if self.documents.ordered().records().is_none() && !awaits_founding().await && super::founding::has_no_group(cluster).await
-        {
-            return true;
-        }
         let pass = async {
             loop {
                 // A new cluster is not ready while its records depend on the founder alone.

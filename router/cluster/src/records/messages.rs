@@ -38,7 +38,9 @@ pub(super) enum Answer {
 /// How far a node has come on its way to the record store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) enum Stage {
+    /// It has no database yet. A node of 0.4 writes documents as objects then, until it hears of a later stage.
     Merging,
+    /// It has an empty database.
     Frozen,
     /// It has the records or is importing them, and no group.
     Imported,
@@ -46,7 +48,7 @@ pub(super) enum Stage {
     Member,
 }
 
-/// The error is the transport's, such as that of a release without the service.
+/// The error is the transport's.
 pub(super) async fn ask(cluster: &Cluster, peer: NodeId, question: &Question, wait: Millis) -> Result<Answer, WireError> {
     let request = Request { service: ServiceId::Records, cell: cluster.cell(), body: packed(question) };
     unpacked(&cluster.inner.transport.request(peer, request, wait).await?).map_err(WireError::Refused)

@@ -1,7 +1,7 @@
 //! Writes to the record store, alike on a single node and in a cluster. [`RecordStore`] is the handle.
 //!
-//! A shard's nodes order their batches in a Raft group of its own (`log`), beside those of the cells. They found it once all of them
-//! can (`founding`), and a node that is behind its start copies another's database (`snapshots`). A single node has nobody to agree
+//! A shard's nodes order their batches in a Raft group of its own (`log`), beside those of the cells. They found it at their first
+//! start (`founding`), and a node that is behind its start copies another's database (`snapshots`). A single node has nobody to agree
 //! with, and applies the same batches directly.
 
 mod founding;
@@ -18,7 +18,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::{NodeId, TenantId};
 use tidegate_store::documents::{Document, DocumentError, Documents};
-use tidegate_store::internal::records::{Batch, Merging, Outcome, RecordDb, Step, Transaction, WithRecords as _, is_merged};
+use tidegate_store::internal::records::{Batch, Outcome, RecordDb, Step, Transaction, WithRecords as _, is_merged};
 use tidegate_store::replicated::Object;
 use tokio::time::{Instant, sleep};
 
@@ -51,14 +51,6 @@ impl From<io::Error> for RecordError {
     fn from(error: io::Error) -> Self {
         Self::Document(error.into())
     }
-}
-
-/// How a tenant's documents are written now.
-pub enum Mode {
-    /// As objects, because some node of the cluster knows no record store. The import waits while this is held.
-    Merging(Merging),
-    /// By batches.
-    Ordered,
 }
 
 /// A node's way to change records. Cheap to clone.
@@ -96,13 +88,12 @@ impl RecordStore {
         self.documents.ordered().records()
     }
 
-    /// Waits for an import that is under way.
-    pub async fn mode(&self) -> Result<Mode, RecordError> {
+    /// The same, after a wait on a cluster node that does not serve yet.
+    pub async fn imported(&self) -> Result<&RecordDb, RecordError> {
         let deadline = Instant::now() + PATIENCE;
         loop {
-            match self.documents.ordered().merging() {
-                Some(merging) => return Ok(Mode::Merging(merging)),
-                None if self.records().is_some() => return Ok(Mode::Ordered),
+            match self.records() {
+                Some(records) => return Ok(records),
                 None if Instant::now() > deadline => return Err(RecordError::Unavailable),
                 None => sleep(LOOK).await,
             }
@@ -116,6 +107,7 @@ impl RecordStore {
 
     /// Makes a batch durable on a majority, and visible on every node that answers. Returns the revision of its records.
     pub async fn commit_batch(&self, batch: Batch) -> Result<u64, RecordError> {
+        self.imported().await?;
         let outcome = match &self.cluster {
             Some(cluster) => cluster.record_log().ok_or(RecordError::Unavailable)?.commit(cluster, batch).await?,
             None => {
@@ -143,27 +135,14 @@ impl RecordStore {
 
     /// Gives the leader of the first cell all that its predecessors wrote, and keeps them from writing more.
     pub async fn take_over(&self, term: u64) -> Result<(), RecordError> {
-        if self.cluster.is_some() && matches!(self.mode().await?, Mode::Ordered) {
+        if self.cluster.is_some() {
             self.commit_as_leader(term, TenantId(0), Vec::new()).await?;
         }
         Ok(())
     }
 
-    /// Makes a transaction's writes. `mode` is from before its first read. With `receipt`, a batch's id and answer, it is made once.
-    pub async fn commit_transaction(
-        &self,
-        mode: &Mode,
-        transaction: &Arc<Transaction>,
-        receipt: Option<(u128, Vec<u8>)>,
-    ) -> Result<(), RecordError> {
-        if let Mode::Merging(_) = mode {
-            self.check_majority().await?;
-            let transaction = Arc::clone(transaction);
-            for object in blocking(move || transaction.write_objects()).await?? {
-                self.share(object).await?;
-            }
-            return Ok(());
-        }
+    /// Makes a transaction's writes. With `receipt`, a batch's id and answer, it is made once.
+    pub async fn commit_transaction(&self, transaction: &Transaction, receipt: Option<(u128, Vec<u8>)>) -> Result<(), RecordError> {
         let mut batch = self.batch(transaction.tenant(), transaction.take_steps())?;
         if let Some((id, answer)) = receipt {
             batch = Batch { id, answer, ..batch };
@@ -212,12 +191,13 @@ impl RecordStore {
         kind: u8,
         mut change: Update<E>,
     ) -> Result<(), E> {
-        let mode = if is_merged(kind) { None } else { Some(self.mode().await?) };
-        let transaction =
-            matches!(mode, Some(Mode::Ordered)).then(|| Arc::new(Transaction::new(Arc::clone(&self.documents), tenant)));
-        if transaction.is_none() {
+        let transaction = if is_merged(kind) {
             self.check_majority().await?;
-        }
+            None
+        } else {
+            self.imported().await?;
+            Some(Arc::new(Transaction::new(Arc::clone(&self.documents), tenant)))
+        };
         // Changes of one node would only fail each other.
         let _turn = if transaction.is_some() { Some(self.documents.ordered().turn(tenant, kind).await) } else { None };
         for _ in 0..TRIES {
@@ -228,7 +208,7 @@ impl RecordStore {
             change = again;
             let written = match (object?, &transaction) {
                 (Some(object), _) => self.share(object).await,
-                (None, Some(transaction)) => self.commit_transaction(&Mode::Ordered, transaction, None).await,
+                (None, Some(transaction)) => self.commit_transaction(transaction, None).await,
                 (None, None) => Ok(()),
             };
             if !matches!(written, Err(RecordError::Conflict)) {
@@ -240,10 +220,11 @@ impl RecordStore {
 
     /// Removes all records of a tenant. Each batch begins with the steps of `guard`.
     pub async fn clear(&self, tenant: TenantId, guard: &[Step]) -> Result<(), RecordError> {
-        if let (Some(cluster), Some(_)) = (&self.cluster, self.records()) {
+        let records = self.imported().await?;
+        if let Some(cluster) = &self.cluster {
             cluster.catch_up_on_records().await.then_some(()).ok_or(RecordError::Unavailable)?;
         }
-        while self.records().is_some_and(|records| records.has_tenant(tenant)) {
+        while records.has_tenant(tenant) {
             self.commit(tenant, [guard, &[Step::Clear]].concat()).await?;
         }
         Ok(())
@@ -251,7 +232,7 @@ impl RecordStore {
 
     /// Waits until no other node of the shard holds the lock of this name. The name is stored, so it must not be personal.
     pub async fn lock(&self, name: &str) -> Result<RecordLock, RecordError> {
-        if self.cluster.is_none() || !matches!(self.mode().await?, Mode::Ordered) {
+        if self.cluster.is_none() {
             return Ok(RecordLock(None));
         }
         self.check_majority().await?;
@@ -284,6 +265,11 @@ impl Drop for RecordLock {
 impl Cluster {
     fn record_log(&self) -> Option<&Arc<RecordLog>> {
         self.inner.depot.records.get()
+    }
+
+    /// Whether this node keeps records, and has neither imported nor copied them yet.
+    pub fn awaits_records(&self) -> bool {
+        self.record_log().is_some_and(|log| log.documents.ordered().records().is_none())
     }
 
     /// Resolves once this node has every record that was acknowledged before the call; false without a majority.

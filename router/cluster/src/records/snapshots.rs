@@ -150,7 +150,7 @@ async fn fetch(cluster: &Cluster, log: &Arc<RecordLog>, wanted: Position) -> io:
             let log = Arc::clone(log);
             let path = path.clone();
             installed = blocking(move || {
-                log.documents.ordered().freeze()?.install(&path, wanted)?;
+                log.documents.ordered().database()?.install(&path, wanted)?;
                 log.replaced.notify_one();
                 log.documents.ordered().remove_objects()
             })

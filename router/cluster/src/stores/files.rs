@@ -100,7 +100,6 @@ pub(crate) enum Asked {
     Digests,
     /// What lies in some parts?
     Listed(Vec<usize>),
-    /// This and the next are known since logic version 10.
     Drafts(TenantId, ConversationId),
     DiscardDrafts(TenantId, ConversationId, Vec<[u8; 32]>),
 }

@@ -85,7 +85,7 @@ pub(crate) enum Asked {
     Look(Kind, Vec<Name>),
     /// Somebody compares.
     Digests(Kind),
-    /// Somebody takes over what differs.
+    /// Somebody takes over what differs. Keys go by `KeyRanges`.
     Buckets(Kind, Vec<usize>),
     /// Whoever leads erases a customer, or who speaks in a conversation; again, when an answer was lost.
     Erase(TenantId, CustomerId, ConversationId, bool),
@@ -384,8 +384,8 @@ impl Cluster {
         let own = Arc::clone(&shelf);
         let ours = tokio::task::spawn_blocking(move || own.digests()).await.ok()?;
         let differ: Vec<usize> = (0..BUCKETS).filter(|bucket| ours.get(*bucket) != theirs.get(*bucket)).collect();
-        if kind == Kind::Keys && self.copy_differing_keys(peer, &differ).await? == key_sync::Copied::All {
-            return Some(());
+        if kind == Kind::Keys {
+            return self.copy_differing_keys(peer, &differ).await;
         }
         let mut rest = &differ[..];
         while !rest.is_empty() {
@@ -464,11 +464,7 @@ impl Cluster {
             }
             Asked::Digests(kind) => Told::Digests(shelf(kind)?.digests()),
             Asked::KeyRanges(ranges) => depot.keys().ok_or(Refused::Busy)?.summarize(&ranges).map_or(Told::No, Told::KeyRanges),
-            Asked::Buckets(Kind::Keys, mut wanted) => {
-                wanted.sort_unstable();
-                let first = depot.keys().ok_or(Refused::Busy)?.first_buckets(&wanted, key_sync::BUCKET_KEYS);
-                first.map_or(Told::No, |(count, objects)| Told::Buckets(count, objects))
-            }
+            Asked::Buckets(Kind::Keys, _) => return Err(Refused::Unknown),
             Asked::Buckets(kind, mut wanted) => {
                 wanted.sort_unstable();
                 let (count, objects) = fitting(&wanted, shelf(kind)?.buckets(&wanted));

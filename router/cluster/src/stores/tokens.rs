@@ -4,15 +4,13 @@
 //! table's matter (`tidegate_store::auth`).
 
 use super::documents::Written;
-use super::{Asked, COMPARE_FIRST, Kind, PATIENCE};
+use super::{Asked, COMPARE_FIRST, Kind};
 use crate::Cluster;
-use crate::messages::packed;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use tidegate_model::NodeId;
-use tidegate_model::wire::{Refused, Request, ServiceId, WireError};
 use tidegate_store::auth::{Tokens, token_name};
 use tokio::time::Instant;
 
@@ -81,28 +79,19 @@ impl Cluster {
     pub(super) async fn copy_from(&self, kind: Kind, first: Option<NodeId>) -> bool {
         let (voters, majority) = self.voters();
         let copy = move |peer| async move { self.take_over(peer, kind, self.inner.depot.shelf(kind)?).await };
-        let copy_all = move |peer| async move {
-            copy(peer).await.is_some() || (kind == Kind::Documents && self.predates_documents(peer).await)
-        };
         if let Some(first) = first
-            && !copy_all(first).await
+            && copy(first).await.is_none()
         {
             return false;
         }
         let peers = self.other_voting().into_iter().filter(|peer| voters.contains(peer));
-        let mut copies: FuturesUnordered<_> = peers.map(copy_all).collect();
+        let mut copies: FuturesUnordered<_> = peers.map(copy).collect();
         let mut copied = usize::from(voters.contains(&self.inner.me));
         while copied < majority {
-            let Some(is_copied) = copies.next().await else { return false };
-            copied += usize::from(is_copied);
+            let Some(done) = copies.next().await else { return false };
+            copied += usize::from(done.is_some());
         }
         true
-    }
-
-    /// Whether a node is of the first release, which cannot read a request for documents. One that is starting or unreachable is not.
-    async fn predates_documents(&self, peer: NodeId) -> bool {
-        let request = Request { service: ServiceId::Blob, cell: self.cell(), body: packed(&Asked::Digests(Kind::Documents)) };
-        matches!(self.inner.transport.request(peer, request, PATIENCE).await, Err(WireError::Refused(Refused::Invalid(_))))
     }
 
     /// Whether a majority would know of a token that is made now.

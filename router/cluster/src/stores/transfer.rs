@@ -1,4 +1,4 @@
-//! A tenant's keys, files, documents, notes and webhooks on their way between shards.
+//! A tenant's keys, files, notes and webhooks on their way between shards.
 //!
 //! The leader of the tenant's home reads what a majority has, and the leader of its next home writes it on a majority, under its own term.
 //! Most is copied while the tenant is served. What changes meanwhile is found in a [`Feed`] of keys, and by digests for the rest.
@@ -165,18 +165,6 @@ fn imported_key(key: Object, held: Option<&Object>, term: u64) -> Object {
     Object { version: Version { is_grave, ..held.version.next(term) }, ..key }
 }
 
-/// The same for a document; none if there is nothing to write.
-fn imported_document(document: Object, held: Option<&Object>) -> Option<Object> {
-    match held {
-        None => (!document.body.is_empty()).then_some(document),
-        Some(held) if held.body == document.body => Some(held.clone()).filter(|held| !held.body.is_empty()),
-        Some(held) => {
-            let term = document.version.term.max(held.version.term + 1);
-            Some(Object { version: Version { term, ..document.version }, ..document })
-        }
-    }
-}
-
 /// Resolves once this node has every key, file, note, webhook, token and record that its shard had acknowledged before the call. Nothing
 /// without a majority.
 pub async fn catch_up_on_stores(cluster: &Cluster) -> Option<()> {
@@ -277,12 +265,6 @@ impl Transfer {
         Some(documents)
     }
 
-    /// The documents that a reader lacks, of the kinds that move with a tenant.
-    pub async fn documents(&self, known: Vec<u64>, moves: fn(u8) -> bool) -> Option<Differing<Object>> {
-        let documents = self.own_documents(moves).await?;
-        spawn_blocking(move || differing(documents, known, |one| (one.name, one.version, size(one)))).await.ok()
-    }
-
     /// The records of the files that a reader lacks.
     pub async fn files(&self, known: Vec<u64>) -> Option<Differing<String>> {
         let (rack, tenant) = (Arc::clone(self.home.inner.depot.files.get()?), self.tenant);
@@ -329,19 +311,6 @@ impl Transfer {
             cell.ask_all(Asked::Put(kind, self.home.cell(), self.term, part.to_vec()), false).await?;
         }
         Some(())
-    }
-
-    /// Writes another shard's documents.
-    pub async fn put_documents(&self, documents: Vec<Object>) -> Option<()> {
-        let first = self.home.beside(Some(FIRST));
-        let shelf = first.inner.depot.shelf(Kind::Documents)?;
-        (documents.is_empty() || first.catch_up_on_documents(true).await).then_some(())?;
-        let held: BTreeMap<_, _> = newest(shelf.read(&documents.iter().map(|document| document.name).collect::<Vec<_>>()));
-        let new = documents.into_iter().filter_map(|document| {
-            let held = held.get(&document.name);
-            imported_document(document, held)
-        });
-        self.write(&first, Kind::Documents, new.collect()).await
     }
 
     /// Writes another shard's notes or webhooks, in the generation that begins with the move of this number.
@@ -435,15 +404,6 @@ mod tests {
         assert!(grave.version.is_grave && grave.version > back.version && grave.version.term == 3);
         assert_eq!(imported_key(abroad, Some(&grave), 4), grave);
         assert!(blank_key(&grave, 4).is_some_and(|blank| blank.version.is_grave && blank.owner == 0));
-    }
-
-    #[test]
-    fn a_document_replaces_what_an_earlier_stay_left_whatever_the_clocks_said() {
-        let (document, emptied) = (object(1, 10, 3), object(1, 500, 0));
-        let back = imported_document(document.clone(), Some(&emptied)).expect("written");
-        assert!(back.version > emptied.version && back.body == document.body);
-        assert!(imported_document(object(1, 11, 0), Some(&back)).is_some_and(|removed| removed.version > back.version));
-        assert_eq!(imported_document(emptied, None), None);
     }
 
     #[test]

@@ -27,9 +27,6 @@ pub struct Request {
     pub params: Vec<(String, String)>,
     /// The parameters of the query, decoded.
     pub query: Vec<(String, String)>,
-    /// Both together, as release 0.3 sends and reads them for campaigns.
-    #[serde(rename = "parameters")]
-    pub(crate) joined_parameters: Vec<(String, String)>,
     /// Identifies a write that has an `Idempotency-Key`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub write_id: Option<String>,

@@ -4,7 +4,7 @@ mod bulk;
 mod postgres;
 mod sqlite;
 
-use crate::{Database, Error, schema};
+use crate::{Database, Error, upgrade};
 use parking_lot::{Condvar, Mutex, RwLock};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -244,7 +244,7 @@ impl Pool {
             Some(db) => db,
             None => {
                 let mut db = self.connect()?;
-                schema::migrate(&mut *db, self.schema.as_deref())?;
+                upgrade::migrate(&mut *db, self.schema.as_deref())?;
                 if db.dialect() == Dialect::Sqlite {
                     // A statement with triggers has a journal of its own. Once one has gone to a file, all in its transaction do.
                     // Migrations and reports keep their temporary files, which may be large.

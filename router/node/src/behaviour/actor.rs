@@ -9,7 +9,6 @@ use tidegate_cell::internal::submit_in_term;
 use tidegate_core::internal::{Progress, behaviour_progress};
 use tidegate_model::input::{Inbound, Input};
 use tidegate_model::internal::behaviour::{self, BehaviourId, Timers};
-use tidegate_model::internal::since;
 use tidegate_model::name::symbol;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{Ingress as _, PortError};
@@ -138,23 +137,18 @@ impl Actor {
         if step.timers == self.timers { Ok(()) } else { self.commit::<B>(place, &mut step, false).await }
     }
 
-    /// The logged progress, and whether the tenant can log steps. It cannot until every node of a cluster is upgraded.
-    async fn progress<B: Behaviour>(place: &Place) -> Result<(Option<Progress>, bool), PortError> {
+    /// The logged progress; none once the conversation is closed.
+    async fn progress<B: Behaviour>(place: &Place) -> Result<Option<Progress>, PortError> {
         let conversation = place.conversation;
-        let asked = place.node.cell().query(place.tenant, move |machine| {
-            (behaviour_progress(machine, id_of::<B>(), conversation), machine.version() >= since::BEHAVIOURS)
-        });
-        asked.await
+        place.node.cell().query(place.tenant, move |machine| behaviour_progress(machine, id_of::<B>(), conversation)).await
     }
 
     async fn reload<B: Behaviour>(&mut self, place: &Place) -> Result<(), PortError> {
-        if let (progress, true) = Self::progress::<B>(place).await? {
-            let progress = progress.unwrap_or_default();
-            if progress.revision > 0 {
-                self.seen = self.seen.max(progress.cursor);
-            }
-            self.timers = progress.timers;
+        let progress = Self::progress::<B>(place).await?.unwrap_or_default();
+        if progress.revision > 0 {
+            self.seen = self.seen.max(progress.cursor);
         }
+        self.timers = progress.timers;
         self.is_in_doubt = false;
         Ok(())
     }
@@ -162,20 +156,15 @@ impl Actor {
     async fn commit<B: Behaviour>(&mut self, place: &Place, step: &mut Step, needs_newest: bool) -> Result<(), Interruption> {
         let inputs = std::mem::take(&mut step.inputs);
         match Self::progress::<B>(place).await? {
-            (None, _) => {
+            None => {
                 tracing::warn!(behaviour = B::NAME, tenant = place.tenant.0, "a step is dropped: its conversation has been closed");
                 step.timers.clear();
             }
-            (Some(progress), false) => {
-                for input in inputs.iter().filter_map(|entry| behaviour::input(entry)) {
-                    place.submit(Inbound { account: progress.account, ..input }).await?;
-                }
-            }
             // An earlier run logged a step that this one does not know of.
-            (Some(progress), true) if progress.revision > 0 && (progress.cursor > self.seen || progress.timers != self.timers) => {
+            Some(progress) if progress.revision > 0 && (progress.cursor > self.seen || progress.timers != self.timers) => {
                 return Err(Interruption::NotLogged(Outcome::Conflict));
             }
-            (Some(progress), true) => {
+            Some(progress) => {
                 let mut entries = Vec::new();
                 inputs.iter().for_each(|input| behaviour::pack(&mut entries, input));
                 let logged = behaviour::Step {

@@ -1,13 +1,13 @@
 //! Gives a running tenant a larger size. One entry does it, on every replica at the same place in the log.
 
-use super::CreateTenantError::{self, NoMemory, OldLeader, Port};
+use super::CreateTenantError::{self, NoMemory, Port};
 use super::NodeHandle;
 use super::tenants::can_reserve;
 use std::cmp::Ordering;
 use tidegate_core::internal::limits;
 use tidegate_model::TenantId;
 use tidegate_model::input::{Admin, Input};
-use tidegate_model::internal::{since, size};
+use tidegate_model::internal::size;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::PortError;
@@ -17,13 +17,10 @@ use tidegate_model::port::PortError;
 /// # Errors
 /// [`CreateTenantError`]. The tenant may have grown if the log did not answer; a second call is harmless.
 pub async fn grow_tenant(node: &NodeHandle, tenant: TenantId, wanted: Limits) -> Result<Ordering, CreateTenantError> {
-    let (current, version) = node.query(tenant, |machine| (limits(machine), machine.version())).await.map_err(Port)?;
+    let current = node.query(tenant, limits).await.map_err(Port)?;
     let order = current.conversations.cmp(&wanted.conversations);
     if order.is_ge() {
         return Ok(order);
-    }
-    if version < since::GROWTH {
-        return Err(OldLeader);
     }
     let grown = size::grown(&current, &wanted);
     if !can_reserve(&grown) {

@@ -34,6 +34,7 @@ pub(crate) mod sent;
 pub(crate) mod tasks;
 pub(crate) mod tenants;
 pub(crate) mod transfer;
+mod version;
 mod watchers;
 
 pub use accounts::AccountStatus;

@@ -9,9 +9,8 @@ use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 use tidegate_cluster::{Condition, Texts};
-use tidegate_core::policy::{FileFault, FileFaults, WholePolicy};
+use tidegate_core::policy::{FileFaults, WholePolicy};
 use tidegate_model::ids::TenantId;
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::output::Outcome;
@@ -20,9 +19,6 @@ use tidegate_store::files;
 
 /// Texts kept in memory.
 const TEXTS_MAX: usize = 64;
-/// How long a policy with options waits for the tenant's version to be raised.
-const VERSION_CHECKS: u32 = 10;
-const VERSION_CHECK_EVERY: Duration = Duration::from_millis(100);
 
 /// A policy's text with the name by which its errors call it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -179,24 +175,6 @@ impl NodeHandle {
         self.inner.runtime.spawn_blocking(keep).await.ok()
     }
 
-    /// Waits until the tenant can use policy options. A new cluster raises its tenants' versions just after it has formed.
-    async fn await_options(&self, tenant: TenantId, file: &str, field: &str, since: u32) -> Result<(), ActivateError> {
-        for _ in 0..VERSION_CHECKS {
-            if self.query(tenant, |machine| machine.version()).await.map_err(ActivateError::Port)? >= since {
-                return Ok(());
-            }
-            tokio::time::sleep(VERSION_CHECK_EVERY).await;
-        }
-        Err(ActivateError::Invalid(FileFaults(vec![FileFault {
-            file: file.into(),
-            line: 0,
-            column: 0,
-            field: field.into(),
-            problem: format!("needs version {since} of the routing logic on every node"),
-            remedy: "start or upgrade the other nodes first, or remove the setting".into(),
-        }])))
-    }
-
     /// In a cluster the leader checks the condition again, because another node may activate a policy at the same time.
     async fn log_policy(&self, tenant: TenantId, expected: IfActive, input: &Input<'_>) -> Result<Outcome, PortError> {
         let Some(cluster) = self.cluster() else { return self.submit(tenant, input).await };
@@ -205,11 +183,7 @@ impl NodeHandle {
             IfActive::None => Condition::Policy(None),
             IfActive::Is(hash) => Condition::Policy(Some(hash)),
         };
-        match cluster.submit_if(tenant, condition, input).await {
-            // The leader runs a release that knows no conditions.
-            Err(PortError::Invalid { .. }) => self.submit(tenant, input).await,
-            answer => answer,
-        }
+        cluster.submit_if(tenant, condition, input).await
     }
 
     /// Checks a policy and, unless it is a dry run, activates it by an entry.
@@ -243,13 +217,6 @@ impl NodeHandle {
         };
         if !holds {
             return Err(ActivateError::Changed { active });
-        }
-        if let Some((since, field)) = parsed.newest_setting() {
-            self.await_options(tenant, &source.file, &field, since).await?;
-        }
-        // An older node could not read the text, and would apply no routing rule at all.
-        if tidegate_core::policy::routes(&source.text).iter().any(|route| route.name.is_some()) {
-            self.await_options(tenant, &source.file, "route.name", tidegate_model::internal::since::NAMED_ROUTES).await?;
         }
         let checked = ActivePolicy { hash, name: parsed.base().name.clone(), activated: !dry_run };
         if dry_run {

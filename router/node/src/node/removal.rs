@@ -3,10 +3,8 @@
 use super::{Cells, NodeHandle};
 use std::collections::BTreeSet;
 use std::io;
-use tidegate_core::Tenant;
 use tidegate_core::tenant::ACCOUNT_REMOVAL;
 use tidegate_model::input::{Admin, Input};
-use tidegate_model::internal::since;
 use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::port::PortError;
 use tidegate_model::{AccountId, Millis, TenantId};
@@ -71,17 +69,12 @@ impl NodeHandle {
     }
 
     /// Removes a channel account, which frees its place, and returns whether it is gone. An account with an open contact or an unsent
-    /// reply stays, unless `force` is set: then its contacts are cancelled and its replies end as undelivered. That needs version 10
-    /// of the routing logic.
+    /// reply stays, unless `force` is set: then its contacts are cancelled and its replies end as undelivered.
     ///
     /// # Errors
     /// The log did not take the entry.
     pub async fn remove_account(&self, tenant: TenantId, account: AccountId, force: bool) -> Result<bool, PortError> {
-        let removal = if force && self.query(tenant, Tenant::version).await? >= since::DELETION {
-            Admin::CloseAccount { account }
-        } else {
-            Admin::Account { account, profile: ACCOUNT_REMOVAL }
-        };
+        let removal = if force { Admin::CloseAccount { account } } else { Admin::Account { account, profile: ACCOUNT_REMOVAL } };
         let outcome = self.submit(tenant, &Input::Admin(removal)).await?;
         Ok(matches!(outcome, Outcome::Done { .. } | Outcome::Refused(Refusal::UnknownAccount)))
     }

@@ -7,7 +7,6 @@ use super::{ActivateError, BootstrapError, Cells, NodeHandle, TenantConfig, boot
 use std::time::Duration;
 use tidegate_cell::cell::TENANTS_MAX;
 use tidegate_cluster::{Condition, PlacementError};
-use tidegate_core::{SEM_VERSION, Tenant};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::limits::Limits;
 use tidegate_model::output::Outcome;
@@ -34,9 +33,6 @@ pub enum CreateTenantError {
     /// The id has another home.
     #[error("this id belongs to a tenant that is or was configured for another cell; choose another id")]
     Taken,
-    /// The leader does not know the request.
-    #[error("a node runs an older release; finish the upgrade before you create or grow tenants")]
-    OldLeader,
     /// The log did not take an entry.
     #[error("the tenant could not be logged: {0:?}")]
     Port(PortError),
@@ -78,7 +74,7 @@ impl Cells {
             return Ok(is_new);
         }
         // Refused if the leader has raised it further already.
-        node.submit(tenant, &Input::Admin(Admin::Version(self.common_version().await))).await.map_err(Port)?;
+        node.submit(tenant, &Input::Admin(Admin::Version(self.agreed_version().await))).await.map_err(Port)?;
         match bootstrap::bootstrap(node, config).await {
             Ok(()) | Err(BootstrapError::Policy { cause: ActivateError::Changed { .. } | ActivateError::UnderWay, .. }) => {
                 Ok(is_new)
@@ -113,19 +109,6 @@ impl Cells {
             loads.push((node.cell().tenants().len() as u64 + node.cell().open_contacts().await? / CONTACTS_PER_TENANT, node));
         }
         Ok(loads.into_iter().min_by_key(|(load, _)| *load).map_or(self.first(), |(_, node)| node))
-    }
-
-    /// A version of the routing logic that every node knows, even one that is down now: the newest that any tenant uses, or that
-    /// every node has reported. A new shard has no tenant yet.
-    async fn common_version(&self) -> u32 {
-        let Some(cluster) = self.first().cluster() else { return SEM_VERSION };
-        let mut newest = cluster.standings().iter().map(|node| node.decides).min().unwrap_or(0);
-        for tenant in self.all().iter().flat_map(NodeHandle::residents).collect::<Vec<_>>() {
-            if newest < SEM_VERSION {
-                newest = newest.max(self.of(tenant).query(tenant, Tenant::version).await.unwrap_or(0));
-            }
-        }
-        newest
     }
 }
 
@@ -182,7 +165,6 @@ impl NodeHandle {
             Ok(outcome) if self.has_tenant(config.id) => Ok(outcome != Outcome::Conflict),
             // This node is behind, or the last place has just gone.
             Ok(_) => Err(Port(NO_LEADER)),
-            Err(PortError::Invalid { .. }) if config.limits.check().is_ok() => Err(CreateTenantError::OldLeader),
             Err(error) => Err(Port(error)),
         }
     }

@@ -3,11 +3,12 @@
 //! Each [`Document`] is JSON in an object of its own. Nodes of a cluster exchange the objects, and the later write wins. A removed
 //! document leaves an empty object, so that a node that was away does not bring it back.
 //!
-//! A server keeps only the kinds that span shards in this way. It moves its tenants' own documents into the record store, from which
+//! A server keeps only the kinds that span shards in this way. Its tenants' own documents are in the record store, from which
 //! [`Documents`] then reads them.
 
 pub(crate) mod ordered;
 pub(crate) mod transaction;
+pub(crate) mod upgrade;
 
 use crate::object_files::ObjectFiles;
 use crate::replicated::{BODY_BYTES_MAX, Name, Object, Shelf, Version};
@@ -32,8 +33,6 @@ pub trait Document: Serialize + DeserializeOwned + Send + 'static {
     const KIND: u8;
     /// How many a tenant may have.
     const COUNT_MAX: usize;
-    /// The same in the record store.
-    const RECORDS_MAX: usize = Self::COUNT_MAX;
 
     /// Its place in the record store's index of its kind.
     fn rank(&self) -> Option<u64> {

@@ -1,16 +1,11 @@
-//! [`Ordered`]: tenants' own documents, and their one move from merging objects into the record store.
+//! [`Ordered`]: tenants' own documents, which are in the record store.
 //!
-//! ```text
-//! merging ──freeze──► frozen ──import, or a copy from another node──► imported
-//! ```
-//!
-//! A node is frozen from the moment at which its database exists. It then begins no write of such an object, but still takes those of
-//! the other nodes. Once it is imported, it refuses them.
+//! The store counts once it is imported (`upgrade`) or copied from another node. From then on the node refuses such documents as objects.
 
 use super::{KEY_BITS, kind_of};
-use crate::object_files::{ObjectFiles, name_of_file};
-use crate::records::{Imported, RECORD_FILE, REVISIONS_PER_MS, RecordDb, Row};
-use crate::replicated::{Name, Object, Shelf};
+use crate::object_files::ObjectFiles;
+use crate::records::{RECORD_FILE, RecordDb, Row};
+use crate::replicated::Name;
 use parking_lot::{Mutex, RwLock};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -25,17 +20,12 @@ const TURNS: usize = 32;
 
 type Watcher = Arc<dyn Fn(TenantId, u8) + Send + Sync>;
 
-/// The records that a tenant's documents become.
-pub type Converted = Vec<Row>;
-/// Makes them. It must lose nothing, not even of a document that it cannot read.
-pub type Convert = fn(TenantId, Vec<Object>) -> Converted;
-
 /// Whether documents of a kind stay objects, of which the later write wins.
 pub fn is_merged(kind: u8) -> bool {
     MERGED.contains(&kind)
 }
 
-fn is_ordered(name: &Name) -> bool {
+pub(super) fn is_ordered(name: &Name) -> bool {
     !is_merged(kind_of(name))
 }
 
@@ -47,11 +37,6 @@ pub(super) fn key_of(name: &Name) -> Vec<u8> {
 /// The record of the document with this name.
 pub fn record_of(name: &Name, body: Option<Vec<u8>>) -> Row {
     Row::new(kind_of(name), key_of(name), body)
-}
-
-/// Lets a write of objects finish before its node counts as frozen.
-pub struct Merging {
-    _counted: Arc<()>,
 }
 
 /// Reaches it from the documents.
@@ -69,10 +54,10 @@ impl WithRecords for super::Documents {
 /// See the module.
 pub struct Ordered {
     dir: PathBuf,
-    objects: Arc<ObjectFiles>,
+    pub(super) objects: Arc<ObjectFiles>,
     db: OnceLock<RecordDb>,
-    /// Each [`Merging`] has a clone.
-    writes: Mutex<Arc<()>>,
+    /// Held while the database is opened.
+    opening: Mutex<()>,
     watchers: Arc<RwLock<Vec<Watcher>>>,
     turns: [tokio::sync::Mutex<()>; TURNS],
 }
@@ -83,7 +68,7 @@ impl Ordered {
             dir: dir.to_owned(),
             objects,
             db: OnceLock::new(),
-            writes: Mutex::default(),
+            opening: Mutex::default(),
             watchers: Arc::default(),
             turns: Default::default(),
         }
@@ -91,7 +76,7 @@ impl Ordered {
 
     pub(super) fn open(dir: &Path, objects: Arc<ObjectFiles>) -> io::Result<Self> {
         let ordered = Self::new(dir, objects);
-        if dir.join(RECORD_FILE).try_exists()? && ordered.freeze()?.is_imported() {
+        if dir.join(RECORD_FILE).try_exists()? && ordered.database()?.is_imported() {
             ordered.objects.give_up(is_ordered, false)?;
         }
         Ok(ordered)
@@ -143,23 +128,17 @@ impl Ordered {
         self.turns[(tenant.0 as usize * 7 + usize::from(kind)) % TURNS].lock().await
     }
 
-    /// Begins a write of objects; none once the node is frozen.
-    pub fn merging(&self) -> Option<Merging> {
-        let writes = self.writes.lock();
-        self.db.get().is_none().then(|| Merging { _counted: Arc::clone(&writes) })
+    /// Whether the database exists, imported or not.
+    pub fn has_database(&self) -> bool {
+        self.db.get().is_some()
     }
 
-    /// Whether the node writes no more objects, and its last write has ended.
-    pub fn is_frozen(&self) -> bool {
-        self.db.get().is_some() && Arc::strong_count(&self.writes.lock()) == 1
-    }
-
-    /// Ends the writing of objects, also for later starts. Blocking.
+    /// The database, which is created if it is missing. Blocking.
     ///
     /// # Errors
     /// Of the disk.
-    pub fn freeze(&self) -> io::Result<&RecordDb> {
-        let _no_write_begins = self.writes.lock();
+    pub fn database(&self) -> io::Result<&RecordDb> {
+        let _opening = self.opening.lock();
         if let Some(db) = self.db.get() {
             return Ok(db);
         }
@@ -167,49 +146,5 @@ impl Ordered {
         let changed = move |tenant, kind| watchers.read_recursive().iter().for_each(|changed| changed(tenant, kind));
         let db = RecordDb::open(&self.dir.join(RECORD_FILE), Arc::new(changed))?;
         Ok(self.db.get_or_init(|| db))
-    }
-
-    /// Moves this node's objects into the record store, unless they are there, and removes their files. It can be killed and
-    /// repeated. Blocking.
-    ///
-    /// # Errors
-    /// Of the disk; the files stay then.
-    pub fn import(&self, convert: Convert) -> io::Result<()> {
-        let db = self.freeze()?;
-        if !db.is_imported() {
-            let mut tenants = self.objects.tenants_with(is_ordered);
-            tenants.dedup();
-            let rows = tenants.into_iter().flat_map(|tenant| {
-                let mut objects = self.objects.owned(tenant, 0);
-                objects.retain(|object| is_ordered(&object.name));
-                convert(tenant, objects).into_iter().map(move |row| (tenant, row))
-            });
-            let Imported { records, digest } = db.import(rows)?;
-            if records > 0 {
-                tracing::info!(records, digest = %format_args!("{digest:032x}"), "the documents are in the record store now");
-            }
-        }
-        self.remove_objects()
-    }
-
-    /// Removes the files of the objects, once the record store has them. Blocking.
-    ///
-    /// # Errors
-    /// Of the disk.
-    pub fn remove_objects(&self) -> io::Result<()> {
-        self.records().map_or(Ok(()), |_| self.objects.give_up(is_ordered, true))
-    }
-
-    /// Whether the import has removed the file with this name.
-    pub fn has_imported_file(&self, file: &str) -> bool {
-        self.records().is_some() && name_of_file(file).is_some_and(|name| is_ordered(&name))
-    }
-}
-
-impl Row {
-    /// A document as a record whose revision is the time of its last write; none if it is removed.
-    pub fn of_document(object: Object) -> Option<Self> {
-        let revision = object.version.term.saturating_mul(REVISIONS_PER_MS);
-        (!object.body.is_empty()).then(|| Self { revision, ..record_of(&object.name, Some(object.body)) })
     }
 }

@@ -1,11 +1,9 @@
 //! A [`Transaction`] reads and writes one tenant's documents, and becomes a batch that fails if any that it read has changed.
-//!
-//! Before the import there are no batches. Its writes are then made one by one, in their order.
 
 use super::ordered::{key_of, record_of};
 use super::{Document, DocumentError, Documents, hash, kind_of, name};
 use crate::records::{Row, Step};
-use crate::replicated::{BODY_BYTES_MAX, Name, Object, Shelf};
+use crate::replicated::{BODY_BYTES_MAX, Name};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::io;
@@ -17,8 +15,8 @@ struct Write {
     name: Name,
     body: Option<Vec<u8>>,
     rank: Option<u64>,
-    /// The most of its kind as objects, and as records.
-    count_max: (usize, usize),
+    /// The most of its kind.
+    count_max: usize,
 }
 
 /// See the module.
@@ -29,9 +27,6 @@ pub struct Transaction {
     reads: Mutex<BTreeMap<Name, u64>>,
     writes: Mutex<Vec<Write>>,
 }
-
-/// The objects that a transaction has written on this node, for the other nodes.
-pub type Written = Vec<Object>;
 
 impl Transaction {
     /// One that has done nothing yet.
@@ -72,7 +67,7 @@ impl Transaction {
             return Err(DocumentError::TooLarge);
         }
         let name = name::<D>(self.tenant, hash(key));
-        self.writes.lock().push(Write { name, body, rank: document.and_then(D::rank), count_max: (D::COUNT_MAX, D::RECORDS_MAX) });
+        self.writes.lock().push(Write { name, body, rank: document.and_then(D::rank), count_max: D::COUNT_MAX });
         Ok(())
     }
 
@@ -83,32 +78,10 @@ impl Transaction {
         if writes.is_empty() {
             return Vec::new();
         }
-        let limits: BTreeMap<u8, usize> = writes.iter().map(|write| (kind_of(&write.name), write.count_max.1)).collect();
+        let limits: BTreeMap<u8, usize> = writes.iter().map(|write| (kind_of(&write.name), write.count_max)).collect();
         let reads = reads.into_iter().map(|(name, revision)| Step::Require { kind: kind_of(&name), key: key_of(&name), revision });
         let row = |write: Write| Row { rank: write.rank.map(u64::cast_signed), ..record_of(&write.name, write.body) };
         let limits = limits.into_iter().map(|(kind, count)| Step::Limit { kind, count: count as u64 });
         reads.chain(writes.into_iter().map(row).map(Step::Write)).chain(limits).collect()
-    }
-
-    /// Makes its writes as objects on this node. Blocking.
-    ///
-    /// # Errors
-    /// A kind is full, and nothing is written; or of the disk.
-    pub fn write_objects(&self) -> Result<Written, DocumentError> {
-        let objects = &self.documents.objects;
-        let writes = std::mem::take(&mut *self.writes.lock());
-        let _writing = self.documents.writing.lock();
-        let before = |name: Name| objects.read(&[name]).pop();
-        let is_new = |write: &&Write| write.body.is_some() && before(write.name).is_none_or(|object| object.body.is_empty());
-        for write in writes.iter().filter(is_new) {
-            let kind = kind_of(&write.name);
-            let [first, last] = [0, u128::MAX].map(|key| super::document_name(self.tenant, kind, key));
-            let added = writes.iter().filter(is_new).filter(|other| kind_of(&other.name) == kind).count();
-            if objects.count(first..=last) + added > write.count_max.0 {
-                return Err(DocumentError::TooMany(write.count_max.0));
-            }
-        }
-        let replace = |write: Write| self.documents.replace(write.name, before(write.name), write.body.unwrap_or_default());
-        Ok(writes.into_iter().map(replace).collect::<io::Result<_>>()?)
     }
 }

@@ -5,7 +5,8 @@
 //! alone would reveal a restored file, but a power cut may keep a write and lose its time.
 
 use super::form::Secret;
-use super::slots::{self, CONTINUED, DESTROYED, FILE_BYTES, FILE_SLOTS, KeysError, SLOT_BYTES, Slot, TRAILER, ZEROES, name};
+use super::slots::{self, CONTINUED, FILE_BYTES, FILE_SLOTS, KeysError, SLOT_BYTES, Slot, TRAILER, name};
+use super::upgrade;
 use parking_lot::Mutex;
 use std::any::Any;
 use std::collections::{BTreeSet, VecDeque};
@@ -149,12 +150,7 @@ impl Files {
     fn mark(&self, number: u32) -> io::Result<()> {
         let file = self.handle(number)?;
         if file.len()? <= FILE_BYTES {
-            let mut bytes = vec![0; FILE_BYTES as usize];
-            slots::read_bytes(&*file, &mut bytes, 0)?;
-            let zeroed = bytes.as_chunks_mut().0.iter_mut().filter(|slot| !self.is_shared && **slot == ZEROES);
-            zeroed.for_each(|slot| *slot = DESTROYED);
-            file.write_all_at(&bytes, 0)?;
-            file.sync_data()?;
+            upgrade::mark_erased_slots(&*file, self.is_shared)?;
         }
         file.write_all_at(&trailer(number, self.count()), FILE_BYTES)?;
         file.sync_data()

@@ -31,6 +31,7 @@ mod slots;
 mod table;
 #[cfg(test)]
 mod tests;
+mod upgrade;
 mod upkeep;
 
 pub use expiry::DestroyHook;

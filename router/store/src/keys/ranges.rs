@@ -119,17 +119,14 @@ impl Keys {
         Ok((listed, next))
     }
 
-    /// The keys and graves of the first of these buckets, until there are at least `enough`; and how many buckets those are. Blocking.
-    ///
-    /// # Errors
-    /// Of the disk.
-    pub fn first_buckets(&self, wanted: &[usize], enough: usize) -> io::Result<(usize, Vec<Object>)> {
-        let (changed, mut count, mut found) = (self.changed_rows(), 0, Vec::new());
-        while count < wanted.len() && found.len() < enough {
-            found.extend(self.objects(&self.members(KeyRange::bucket(wanted[count]), &changed)?)?);
-            count += 1;
+    /// The keys in some buckets.
+    pub(super) fn in_buckets(&self, wanted: &[usize]) -> io::Result<Vec<Object>> {
+        let changed = self.changed_rows();
+        let mut found = Vec::new();
+        for bucket in wanted {
+            found.extend(self.objects(&self.members(KeyRange::bucket(*bucket), &changed)?)?);
         }
-        Ok((count, found))
+        Ok(found)
     }
 
     /// What the index is behind on, by position. Take it before reading the index: what leaves it meanwhile is in the index by then.

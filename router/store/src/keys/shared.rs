@@ -420,6 +420,6 @@ impl Shelf for Keys {
     }
 
     fn buckets(&self, wanted: &[usize]) -> Vec<Object> {
-        self.first_buckets(wanted, usize::MAX).map(|(_, objects)| objects).unwrap_or_default()
+        self.in_buckets(wanted).unwrap_or_default()
     }
 }

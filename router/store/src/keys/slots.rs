@@ -13,7 +13,7 @@
 //!
 //! Loss never looks like erasure. A standalone node marks a slot [`UNUSED`] or [`DESTROYED`], so zeroes are damage; a cluster
 //! records erasures as graves, and its unused slots are zeroes. Files of the first format have no trailer, and zeroes in every
-//! free slot; the first write converts them.
+//! free slot; the first write converts them (`upgrade`).
 
 use super::KEYS_MAX;
 use super::form::Secret;

@@ -376,7 +376,7 @@ fn two_nodes_exchange_little_more_than_their_difference() {
     one.keep(&[objects[0].clone(), Keys::grave(&objects[1], 1)]).expect("kept");
     assert!((2..=64).contains(&synchronize(&one, &other)));
     assert_eq!(one.digests(), other.digests());
-    assert_eq!(other.first_buckets(&[0, 1], 100).map(|(buckets, keys)| (buckets, keys.len())).ok(), Some((1, 2_001)));
+    assert_eq!(other.buckets(&[0]).len(), 2_001);
 }
 
 mod nightly {

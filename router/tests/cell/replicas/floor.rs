@@ -7,7 +7,6 @@
 use super::truth::Truth;
 use crate::cell::support::{self, Hand};
 use std::sync::{Arc, Mutex};
-use tidegate_core::SEM_VERSION;
 use tidegate_core::rig::{Rig, RigConfig};
 use tidegate_journal::FaultyDisk;
 use tidegate_model::input::{Admin, Input};
@@ -134,12 +133,7 @@ impl Floor {
 
     /// Brings both tenants up.
     pub fn bootstrap(&mut self) {
-        let raised = |tenant| {
-            let mut entry = Vec::new();
-            codec::encode(&mut entry, tenant, &Input::Admin(Admin::Version(SEM_VERSION)));
-            entry
-        };
-        let entries: Vec<Vec<u8>> = TENANTS.map(raised).into_iter().chain(self.rigs.iter().flat_map(Rig::bootstrap)).collect();
+        let entries: Vec<Vec<u8>> = self.rigs.iter().flat_map(Rig::bootstrap).collect();
         for entry in entries {
             self.ask(&entry);
         }

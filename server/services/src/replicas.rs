@@ -1,25 +1,33 @@
-//! The [`Replicas`] of a running node: its own documents, and those of its shard's other nodes.
+//! [`Replicas`]: whether this node may change a tenant's large records, and how it commits them.
 
-use super::store::Replicas;
 use crate::feature::{Context, KeepsTenant};
-use futures_util::{StreamExt, stream};
 use parking_lot::Mutex;
 use std::sync::Arc;
 use tidegate_handler::internal::{Error, Result, text};
 use tidegate_model::TenantId;
 use tidegate_router::cluster::Cluster;
 use tidegate_router::internal::records::{RecordError, RecordStore, Step};
-use tidegate_router::internal::{read_document_as_leader, write_document_as_leader};
-use tidegate_router::replicated::{Name, Object, Shelf};
 use tokio::runtime::Handle;
 
-/// Each is a request of its own, because the keys of new conversations wait while a node works on one.
-const WRITES_AT_ONCE: usize = 4;
+/// The nodes that keep the records. Every method may block.
+pub trait Replicas: Send + Sync {
+    /// The term in which this node decides for the tenant. It is an error if another node does.
+    fn term(&self, tenant: TenantId) -> Result<u64>;
+
+    /// Gives this node all that earlier leaders wrote to the record store, and keeps them from writing more.
+    fn take_over(&self, _term: u64) -> Result<()> {
+        Ok(())
+    }
+
+    /// Commits a batch to the record store, and returns its revision.
+    fn commit(&self, _term: u64, _tenant: TenantId, _steps: Vec<Step>) -> Result<u64> {
+        Err(Error::forbidden())
+    }
+}
 
 /// For the node that decides.
 pub struct Deciding {
-    shelf: Arc<dyn Shelf>,
-    /// That of the first cell, which replicates documents.
+    /// That of the first cell.
     cluster: Option<Cluster>,
     keeps: KeepsTenant,
     runtime: Handle,
@@ -47,7 +55,6 @@ impl Deciding {
     /// Call it within the runtime.
     pub fn new(context: &Context) -> Arc<Self> {
         Arc::new(Self {
-            shelf: context.documents.shelf(),
             cluster: context.cells.first().cluster().cloned(),
             keeps: Arc::clone(&context.keeps),
             runtime: Handle::current(),
@@ -65,28 +72,6 @@ impl Replicas for Deciding {
         let Some(cluster) = &self.cluster else { return Ok(0) };
         let status = cluster.status();
         (status.leader == Some(cluster.me())).then_some(status.term.0).ok_or_else(no_leader)
-    }
-
-    fn catch_up(&self, root: Name) -> Result<()> {
-        let Some(cluster) = &self.cluster else { return Ok(()) };
-        // The root first: its pieces were on a majority before it.
-        let (_, root) = self.runtime.block_on(read_document_as_leader(cluster, root)).ok_or_else(no_leader)?;
-        if !self.runtime.block_on(cluster.catch_up_on_documents(true)) {
-            return Err(no_leader());
-        }
-        self.shelf.keep(root.as_slice()).map_err(Error::internal)
-    }
-
-    fn write(&self, term: u64, objects: Vec<Object>) -> Result<()> {
-        let Some(cluster) = &self.cluster else {
-            // One at a time, so that other documents can be written between them.
-            let kept = objects.chunks(1).try_for_each(|object| self.shelf.keep(object));
-            return kept.inspect_err(|error| tracing::error!("records cannot be written: {error}")).map_err(|_| not_confirmed());
-        };
-        let writes = stream::iter(objects).map(|object| write_document_as_leader(cluster, term, object));
-        // All are awaited: one that ended later could overwrite the next change.
-        let done: Vec<bool> = self.runtime.block_on(writes.buffer_unordered(WRITES_AT_ONCE).collect());
-        if done.contains(&false) { Err(not_confirmed()) } else { Ok(()) }
     }
 
     fn take_over(&self, term: u64) -> Result<()> {
@@ -114,13 +99,5 @@ impl Replicas for Deciding {
 impl Replicas for Reading {
     fn term(&self, _: TenantId) -> Result<u64> {
         Ok(0)
-    }
-
-    fn catch_up(&self, _: Name) -> Result<()> {
-        Ok(())
-    }
-
-    fn write(&self, _: u64, _: Vec<Object>) -> Result<()> {
-        Err(Error::forbidden())
     }
 }

@@ -5,12 +5,12 @@ use crate::sql::{Access, Db, Dialect, params};
 
 /// In order; the version of a schema is the number of those that it has.
 const MIGRATIONS: [&str; 6] = [
-    include_str!("migrations/001.sql"),
-    include_str!("migrations/002.sql"),
-    include_str!("migrations/003.sql"),
-    include_str!("migrations/004.sql"),
-    include_str!("migrations/005.sql"),
-    include_str!("migrations/006.sql"),
+    include_str!("001.sql"),
+    include_str!("002.sql"),
+    include_str!("003.sql"),
+    include_str!("004.sql"),
+    include_str!("005.sql"),
+    include_str!("006.sql"),
 ];
 
 /// Each mark in a migration, with its text for SQLite and for PostgreSQL.
@@ -58,12 +58,12 @@ pub(crate) fn version(db: &mut Db) -> Result<u64, Error> {
 
 pub(crate) fn migrate(db: &mut Db, schema: Option<&str>) -> Result<(), Error> {
     db.begin(Access::Write)?;
-    upgrade(db, schema)?;
+    apply(db, schema)?;
     db.commit()
 }
 
 /// The same within a transaction. It creates only what is missing, so a user without the right to create works on current tables.
-pub(crate) fn upgrade(db: &mut Db, schema: Option<&str>) -> Result<(), Error> {
+pub(crate) fn apply(db: &mut Db, schema: Option<&str>) -> Result<(), Error> {
     let is_sqlite = db.dialect() == Dialect::Sqlite;
     if !is_sqlite {
         // Nodes that share a server start together. The number spells "tidegate".
