@@ -86,8 +86,7 @@ def history(ledger: Ledger, expected: list[Contact], ends: list[Event], rows: li
             yield Fault("contact not in the history", f"{contact}")
     for event in ends:
         row = stored.get((event.contact, event.conversation), {})
-        # Release 0.3 has no `exit` here.
-        end = (row.get("ended_ms"), row.get("exit", event.exit))
+        end = (row.get("ended_ms"), row.get("exit"))
         if end != (event.at_ms, event.exit) and not may_be_undone(ledger, event):
             yield Fault("end differs from the history", f"{event}, but the history has {end}")
 

@@ -18,10 +18,10 @@ use futures_util::{StreamExt, stream};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_cell::cell::{CellHandle, Stay};
+use tidegate_cell::cell::{CellHandle, OLDEST_SERVED_VERSION, Stay};
 use tidegate_core::tenant::MOVES_MAX;
 use tidegate_core::{Abode, Tenant};
-use tidegate_model::input::{Input, MoveAct};
+use tidegate_model::input::{Admin, Input, MoveAct};
 use tidegate_model::internal::ShardId;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::PortError;
@@ -199,6 +199,10 @@ pub(super) async fn import(to: &CellHandle, tenant: TenantId, number: u32, bytes
         return None;
     }
     tracing::info!(%tenant, bytes = bytes.len(), took = ?began.elapsed(), "a tenant was imported");
+    // It may come from an old backup, or have left its cell before an upgrade. After a failure the leader's next look raises it.
+    if to.query(tenant, Tenant::version).await.is_ok_and(|version| version < OLDEST_SERVED_VERSION) {
+        let _raised = to.submit(tenant, &Input::Admin(Admin::Version(OLDEST_SERVED_VERSION))).await;
+    }
     Some(())
 }
 

@@ -98,11 +98,6 @@ pub mod internal {
         tokens.changed_ms(id)
     }
 
-    /// Whether a configured token has this name.
-    pub fn has_configured_token(admins: &crate::auth::Admins, name: &str) -> bool {
-        admins.has_name(name)
-    }
-
     /// Sets how many API tokens each tenant may have, and how many may be node-wide. Existing ones stay. Returns the limit before.
     pub fn set_tokens_max(tokens: &crate::auth::Tokens, limit: usize) -> usize {
         tokens.limit.swap(limit, std::sync::atomic::Ordering::Relaxed)

@@ -235,7 +235,7 @@ fn the_index_of_open_conversations_is_small() {
     }
     let last = say(&cell, conversations, 9, "last");
     assert!(last >= 4);
-    let size = cell.transcript_size();
+    let size = cell.transcripts().size();
     assert_eq!(size.conversations, conversations);
     let a_conversation = size.bytes / size.conversations + 72;
     println!(

@@ -5,7 +5,6 @@ use crate::live::support::*;
 use futures_util::future::join_all;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use tidegate_core::tenant::MOVES_SINCE;
 use tidegate_journal::{Disk as _, FaultyDisk};
 use tidegate_model::file::{Blobs as _, FileOwner, Uploader};
 use tidegate_model::ids::{CellId, ConversationId, CustomerId, EventId, TenantId};
@@ -72,8 +71,7 @@ async fn files_are_swept_by_the_transcripts_of_all_cells_and_not_by_a_node_that_
     };
     let all = within("three nodes", join_all(NODES.map(join))).await;
     let (cells, files) = &all[0];
-    let can_move = async || cells.first().query(TENANT, |machine| machine.version() >= MOVES_SINCE).await == Ok(true);
-    hub.until("all to serve", async || all.iter().all(|(cells, _)| cells.is_ready()) && can_move().await).await;
+    hub.until("all to serve", async || all.iter().all(|(cells, _)| cells.is_ready())).await;
     let conversation = ConversationId(7);
     let bring = async |content: &[u8]| {
         let upload = files.begin(FileOwner { tenant: TENANT, conversation, by: Uploader::Customer }, None).await.expect("begun");

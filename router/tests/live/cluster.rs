@@ -18,11 +18,12 @@ use tidegate_model::time::Millis;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId, Wire, WireError};
 use tidegate_router::actors::{Delivery, OutboxKey, Promise, PushAnswer, PushChannel};
 use tidegate_router::auth::Tokens;
+use tidegate_router::cell::OLDEST_SERVED_VERSION;
 use tidegate_router::cell::Retain;
 use tidegate_router::cluster::{ClusterConfig, Transport};
 use tidegate_router::documents::Documents;
 use tidegate_router::events::{EventNo, EventsConfig};
-use tidegate_router::node::{Node, NodeConfig, NodeHandle};
+use tidegate_router::node::{Cells, Node, NodeConfig, NodeHandle};
 use tokio::sync::{Notify, Semaphore};
 
 pub const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
@@ -450,27 +451,27 @@ async fn a_leader_that_is_cut_off_acknowledges_nothing_and_the_others_go_on() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn decisions_change_once_every_node_knows_how() {
+async fn a_node_that_names_an_older_version_holds_no_tenant_below_the_oldest_that_serves() {
     let (hub, disks) = (Arc::new(Hub::default()), [1, 2, 3].map(FaultyDisk::new));
     let [a, b, c] = disks.clone();
     let joined = async {
         tokio::join!(
             join(&hub, NODES[0], a, |_| {}),
             join(&hub, NODES[1], b, |_| {}),
-            join_as(&hub, NODES[2], c, SEM_VERSION - 1, |_| {})
+            join_as(&hub, NODES[2], c, OLDEST_SERVED_VERSION - 1, |_| {})
         )
     };
     let (a, b, old) = within("three nodes", joined).await;
     let decides = async |node: &NodeHandle| node.query(TENANT, |machine| machine.version()).await.unwrap_or(0);
     for node in [&a, &b, &old] {
-        hub.until("what all three know", async || decides(node).await == SEM_VERSION - 1).await;
+        hub.until("a node that serves", async || node.is_ready()).await;
+        assert_eq!(decides(node).await, OLDEST_SERVED_VERSION);
+        assert_eq!(Cells::from(node.clone()).agreed_version().await, OLDEST_SERVED_VERSION);
     }
-    // The old one goes, and while it is away nobody knows what it will know.
     old.drain().await.expect("drained");
     hub.forget(NODES[2]);
     drop(old);
     hub.until("a node to lead", async || a.is_ready() && b.is_ready()).await;
-    assert_eq!([decides(&a).await, decides(&b).await], [SEM_VERSION - 1; 2]);
     let new = join(&hub, NODES[2], disks[2].clone(), |_| {}).await;
     for node in [&a, &b, &new] {
         hub.until("the newest version", async || decides(node).await == SEM_VERSION).await;

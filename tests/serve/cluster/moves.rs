@@ -266,14 +266,3 @@ async fn accounts_and_ai_agents_follow_their_tenant_and_pull_on_where_they_were(
     let duplicates = stand.get(0, "/v1/tenants/2/metrics")["ledger"]["duplicates"].clone();
     assert!(duplicates == 0 || terms() != before, "{duplicates} inputs were pulled a second time, without an election");
 }
-
-#[test]
-fn no_tenant_moves_while_a_node_could_not_read_it() {
-    let (stand, ()) = Stand::prepared_with(2, |files, _| {
-        let text = std::fs::read_to_string(&files[2]).expect("a configuration");
-        std::fs::write(&files[2], text.replace("cells = 2", "cells = 2\ndecide_by = 5")).expect("written");
-    });
-    let leader = stand.leader();
-    stand.until(leader, "the version that all know", |status| status["tenants"][0]["version"] == 5);
-    stand.ask(leader, "PUT", "/v1/cells/2/tenants/1", &json!({})).problem(409, "not-movable");
-}

@@ -1,7 +1,6 @@
-//! The record store in a cluster: conditional and repeated writes, failover, a new disk, and the import from merging documents.
+//! The record store in a cluster: conditional and repeated writes, failover, a new disk, and upgrades from the last release.
 
 use super::stand::Stand;
-use crate::serve::campaigns::LINE;
 use crate::serve::resources::with_header;
 use crate::serve::workplace::text;
 use crate::support::node::Answer;
@@ -179,52 +178,6 @@ fn no_batch_is_lost_or_half_applied_when_each_node_dies_and_one_loses_its_disk()
 }
 
 #[test]
-fn a_cluster_imports_its_documents_once_every_node_can_although_the_founder_is_killed() {
-    const PINNED: &str = "[cluster]\ndecide_by = 10";
-    let (mut stand, files) = Stand::prepared(|files, _| {
-        for file in files {
-            fs::write(file, fs::read_to_string(file).expect("read").replacen("[cluster]", PINNED, 1) + LINE).expect("written");
-        }
-        files.to_vec()
-    });
-    let database = |stand: &Stand, at| stand.directory(at).join("documents/records.sqlite");
-    let numbers: Vec<String> = (0..20_000).map(|number| format!("+1212{number:07}")).collect();
-    insist(|| stand.ask(0, "POST", LIST, &json!({ "addresses": numbers })));
-    let options = || stand.ask(1, "GET", "/v1/tenants/1/campaign-options", &Value::Null).json();
-    let queue =
-        until("the line", || Some(options()).filter(|options| options["accounts"][0]["name"] == "hotline"))["queues"][0].take();
-    let settings = json!({ "name": "Reminders", "account": "hotline", "queue": queue });
-    insist(|| stand.ask(1, "POST", "/v1/tenants/1/campaigns", &settings));
-    insist(|| stand.ask(2, "POST", "/v1/tenants/1/campaigns/1/rows", &json!({ "rows": [{ "addresses": ["+13125550100"] }] })));
-    let acknowledged = under_load(&mut stand, |stand| {
-        for (at, file) in files.iter().enumerate() {
-            insist(|| stand.ask(at, "POST", CUSTOMERS, &customer(&format!("before{at}"))));
-            assert!((0..3).all(|at| !database(stand, at).exists()), "a node has begun before all could");
-            stand.kill(at);
-            fs::write(file, fs::read_to_string(file).expect("read").replacen(PINNED, "[cluster]", 1)).expect("written");
-            stand.restart(at);
-            if at < 2 {
-                stand.leader();
-            }
-        }
-        until("the import", || database(stand, 0).exists().then_some(()));
-        stand.kill(0);
-        stand.restart(0);
-    });
-    assert_kept(&stand, &acknowledged);
-    assert!((0..3).all(|at| customers(&stand, 1).contains(&format!("before{at}"))));
-    assert_eq!(insist(|| stand.ask(0, "GET", LIST, &Value::Null)).json(), json!({ "count": numbers.len(), "limit": 10_000_000 }));
-    assert_eq!(stand.ask(2, "POST", &format!("{LIST}/check"), &json!({ "address": numbers[7] })).json()["listed"], true);
-    assert_eq!(stand.get(1, "/v1/tenants/1/campaigns/1/rows/1")["addresses"], json!(["+13125550100"]));
-    for at in 0..3 {
-        let names = fs::read_dir(stand.directory(at).join("documents")).expect("documents").flatten().map(|file| file.file_name());
-        let kinds: BTreeSet<_> =
-            names.filter_map(|name| Some(name.to_str()?.split(['-', '.']).nth(1)?.parse::<u128>().ok()? >> 120)).collect();
-        assert!(kinds.is_disjoint(&[2, 20, 21, 82, 83].into()), "node {at} has files of the kinds {kinds:?}");
-    }
-}
-
-#[test]
 fn a_new_cluster_is_not_ready_before_any_two_nodes_can_change_records() {
     for lost in 0..3 {
         let mut stand = Stand::new();
@@ -240,38 +193,94 @@ fn a_new_cluster_is_not_ready_before_any_two_nodes_can_change_records() {
 
 mod nightly {
     use super::*;
+    use crate::serve::campaigns::LINE;
 
-    /// The last release has a directory and a do-not-call list. See `rolling.rs` for how it is named.
     #[test]
-    fn records_of_the_last_release_are_imported_under_load_although_nodes_are_killed() {
-        let old =
-            std::env::var_os("TIDEGATE_OLD_RELEASE").expect("TIDEGATE_OLD_RELEASE is not set: run `./verify --nightly upgrade`");
-        let mut stand = Stand::of(Some(old.into()));
+    fn records_of_the_last_release_are_kept_while_its_nodes_are_replaced_under_load() {
+        let mut stand = Stand::of_last_release(|_| {});
         stand.leader();
         let numbers: Vec<String> = (0..40_000).map(|number| format!("+1212{number:07}")).collect();
-        let had_records = stand.ask(0, "GET", LIST, &Value::Null).status != 404;
-        if had_records {
-            insist(|| stand.ask(0, "POST", LIST, &json!({ "addresses": numbers })));
-            insist(|| stand.ask(1, "POST", CUSTOMERS, &customer("before")));
-        }
+        insist(|| stand.ask(0, "POST", LIST, &json!({ "addresses": numbers })));
+        insist(|| stand.ask(1, "POST", CUSTOMERS, &customer("before")));
         stand.renew();
-        let acknowledged = under_load(&mut stand, |stand| {
+        let mut acknowledged = under_load(&mut stand, |stand| {
             for at in 0..3 {
                 assert!(stand.nodes[at].take().expect("it runs").terminate().0.success());
                 stand.restart(at);
-                if at < 2 {
-                    stand.leader();
-                }
+                stand.leader();
+                insist(|| stand.ask(at, "POST", CUSTOMERS, &customer(&format!("after{at}"))));
             }
-            let has_begun = |at: &usize| stand.directory(*at).join("documents/records.sqlite").exists();
-            let first = until("the import", || (0..3).find(has_begun));
-            stand.kill(first);
-            stand.restart(first);
-            insist(|| stand.ask(first, "POST", CUSTOMERS, &customer("after")));
         });
-        let before = had_records.then(|| "before".to_owned());
-        assert_kept(&stand, &acknowledged.into_iter().chain(before).chain(["after".to_owned()]).collect());
-        let count = if had_records { numbers.len() } else { 0 };
-        assert_eq!(insist(|| stand.ask(2, "GET", LIST, &Value::Null)).json(), json!({ "count": count, "limit": 10_000_000 }));
+        acknowledged.extend(["before", "after0", "after1", "after2"].map(str::to_owned));
+        assert_kept(&stand, &acknowledged);
+        assert_eq!(
+            insist(|| stand.ask(2, "GET", LIST, &Value::Null)).json(),
+            json!({ "count": numbers.len(), "limit": 10_000_000 })
+        );
+    }
+
+    /// With `decide_by = 10`, the last release keeps its records as documents.
+    #[test]
+    fn a_cluster_held_at_version_10_is_imported_and_raised_although_the_founder_is_killed() {
+        const PINNED: &str = "[cluster]\ndecide_by = 10";
+        let mut files = Vec::new();
+        let mut stand = Stand::of_last_release(|all| {
+            for file in all {
+                fs::write(file, fs::read_to_string(file).expect("read").replacen("[cluster]", PINNED, 1) + LINE).expect("written");
+            }
+            files = all.to_vec();
+        });
+        stand.leader();
+        let database = |stand: &Stand, at| stand.directory(at).join("documents/records.sqlite");
+        let numbers: Vec<String> = (0..20_000).map(|number| format!("+1212{number:07}")).collect();
+        insist(|| stand.ask(0, "POST", LIST, &json!({ "addresses": numbers })));
+        let options = || stand.ask(1, "GET", "/v1/tenants/1/campaign-options", &Value::Null).json();
+        let queue =
+            until("the line", || Some(options()).filter(|options| options["accounts"][0]["name"] == "hotline"))["queues"][0].take();
+        let settings = json!({ "name": "Reminders", "account": "hotline", "queue": queue });
+        insist(|| stand.ask(1, "POST", "/v1/tenants/1/campaigns", &settings));
+        insist(|| stand.ask(2, "POST", "/v1/tenants/1/campaigns/1/rows", &json!({ "rows": [{ "addresses": ["+13125550100"] }] })));
+        for at in 0..3 {
+            insist(|| stand.ask(at, "POST", CUSTOMERS, &customer(&format!("before{at}"))));
+            assert!(
+                !database(&stand, at).exists() && stand.status(at)["tenants"][0]["version"] == 10,
+                "node {at} is not held back"
+            );
+        }
+        stand.renew();
+        let acknowledged = under_load(&mut stand, |stand| {
+            for (at, file) in files.iter().enumerate() {
+                stand.kill(at);
+                fs::write(file, fs::read_to_string(file).expect("read").replacen(PINNED, "[cluster]", 1)).expect("written");
+                stand.restart(at);
+                if at == 0 {
+                    until("the import", || database(stand, 0).exists().then_some(()));
+                    stand.kill(0);
+                    stand.restart(0);
+                }
+                let status = stand.until(at, "the new node to serve", |status| status["ready"] == true);
+                assert_eq!(status["tenants"][0]["version"], 11);
+                // The nodes that were held back must have joined the records' group before the next one goes.
+                for other in 0..3 {
+                    insist(|| stand.ask(other, "POST", CUSTOMERS, &customer(&format!("during{at}-{other}"))));
+                }
+                stand.leader();
+            }
+        });
+        assert_kept(&stand, &acknowledged);
+        assert!((0..3).all(|at| customers(&stand, 1).contains(&format!("before{at}"))));
+        assert_eq!(
+            insist(|| stand.ask(0, "GET", LIST, &Value::Null)).json(),
+            json!({ "count": numbers.len(), "limit": 10_000_000 })
+        );
+        assert_eq!(stand.ask(2, "POST", &format!("{LIST}/check"), &json!({ "address": numbers[7] })).json()["listed"], true);
+        assert_eq!(stand.get(1, "/v1/tenants/1/campaigns/1/rows/1")["addresses"], json!(["+13125550100"]));
+        for at in 0..3 {
+            let names =
+                fs::read_dir(stand.directory(at).join("documents")).expect("documents").flatten().map(|file| file.file_name());
+            let kinds: BTreeSet<_> =
+                names.filter_map(|name| Some(name.to_str()?.split(['-', '.']).nth(1)?.parse::<u128>().ok()? >> 120)).collect();
+            assert!(kinds.is_disjoint(&[2, 20, 21, 82, 83].into()), "node {at} has files of the kinds {kinds:?}");
+        }
     }
 }

@@ -11,17 +11,10 @@ async fn a_rolling_restart_loses_nothing() {
 
 mod nightly {
     use super::{Stand, replace_every_node};
-    use std::path::PathBuf;
 
-    /// `./verify --nightly upgrade` builds the last release and names its binary in `TIDEGATE_OLD_RELEASE`.
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_rolling_upgrade_from_the_last_release_loses_nothing() {
-        let old = std::env::var_os("TIDEGATE_OLD_RELEASE").map(PathBuf::from);
-        let old = old.expect("TIDEGATE_OLD_RELEASE is not set: run `./verify --nightly upgrade`");
-        let old_bytes = std::fs::read(&old).unwrap_or_else(|error| panic!("TIDEGATE_OLD_RELEASE={}: {error}", old.display()));
-        let is_same = old_bytes == std::fs::read(env!("CARGO_BIN_EXE_tidegate")).expect("the binary under test");
-        assert!(!is_same, "TIDEGATE_OLD_RELEASE={} is the binary under test: name the last release", old.display());
-        replace_every_node(Stand::of(Some(old))).await;
+        replace_every_node(Stand::of_last_release(|_| {})).await;
     }
 }
 

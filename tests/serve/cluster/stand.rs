@@ -18,6 +18,16 @@ use tidegate_harness::lease_ports;
 /// A library of this name beside the configurations is loaded into every node.
 pub const PRELOADED: &str = "slow-disk.so";
 
+/// The binary of the last release, which `./verify --nightly upgrade` builds and names in `TIDEGATE_OLD_RELEASE`.
+pub fn last_release() -> PathBuf {
+    let old = std::env::var_os("TIDEGATE_OLD_RELEASE").map(PathBuf::from);
+    let old = old.expect("TIDEGATE_OLD_RELEASE is not set: run `./verify --nightly upgrade`");
+    let old_bytes = std::fs::read(&old).unwrap_or_else(|error| panic!("TIDEGATE_OLD_RELEASE={}: {error}", old.display()));
+    let is_same = old_bytes == std::fs::read(env!("CARGO_BIN_EXE_tidegate")).expect("the binary under test");
+    assert!(!is_same, "TIDEGATE_OLD_RELEASE={} is the binary under test: name the last release", old.display());
+    old
+}
+
 /// Three nodes and where they live.
 pub struct Stand {
     pub nodes: Vec<Option<Node>>,
@@ -36,9 +46,12 @@ impl Stand {
         Self::with("", &[])
     }
 
-    /// Nodes of another release, until [`Self::renew`].
-    pub fn of(program: Option<PathBuf>) -> Self {
-        Self::made(1, "", &[], program)
+    /// Nodes of the last release, until [`Self::renew`]. `prepare` is given their configurations before anybody starts.
+    pub fn of_last_release(prepare: impl FnOnce(&[PathBuf])) -> Self {
+        let mut stand = Self { program: Some(last_release()), ..Self::written(1, "", &[]) };
+        prepare(&stand.files);
+        stand.restart_all();
+        stand
     }
 
     /// Whoever starts from now on is of this release.
@@ -48,12 +61,14 @@ impl Stand {
 
     /// With more at the end of every configuration, and files beside them.
     pub fn with(more: &str, beside: &[(&str, &str)]) -> Self {
-        Self::made(1, more, beside, None)
+        Self::of_cells(1, more, beside)
     }
 
     /// With so many cells.
     pub fn of_cells(cells: u32, more: &str, beside: &[(&str, &str)]) -> Self {
-        Self::made(cells, more, beside, None)
+        let mut stand = Self::written(cells, more, beside);
+        stand.restart_all();
+        stand
     }
 
     /// `prepare` is given the configurations and the first node's port before anybody starts.
@@ -63,7 +78,7 @@ impl Stand {
 
     /// The same with so many cells.
     pub fn prepared_with<T>(cells: u32, prepare: impl FnOnce(&[PathBuf], u16) -> T) -> (Self, T) {
-        let mut stand = Self::written(cells, "", &[], None);
+        let mut stand = Self::written(cells, "", &[]);
         let prepared = prepare(&stand.files, stand.port);
         stand.restart_all();
         (stand, prepared)
@@ -71,7 +86,7 @@ impl Stand {
 
     /// Each node in a network namespace, at its address there.
     pub fn on(hosts: Vec<(String, Ipv4Addr)>) -> Self {
-        let mut stand = Self { hosts, ..Self::written(1, "", &[], None) };
+        let mut stand = Self { hosts, ..Self::written(1, "", &[]) };
         for (at, file) in stand.files.iter().enumerate() {
             let there =
                 |text: String, (port, (_, address))| text.replace(&format!("127.0.0.1:{port}"), &format!("{address}:{port}"));
@@ -81,13 +96,7 @@ impl Stand {
         stand
     }
 
-    fn made(cells: u32, more: &str, beside: &[(&str, &str)], program: Option<PathBuf>) -> Self {
-        let mut stand = Self::written(cells, more, beside, program);
-        stand.restart_all();
-        stand
-    }
-
-    fn written(cells: u32, more: &str, beside: &[(&str, &str)], program: Option<PathBuf>) -> Self {
+    fn written(cells: u32, more: &str, beside: &[(&str, &str)]) -> Self {
         let dir = tempfile::tempdir().expect("a temporary directory");
         let path = dir.path().join("cluster");
         // One more, for whoever joins later.
@@ -98,15 +107,7 @@ impl Stand {
         let files: Vec<PathBuf> =
             made["configurations"].as_array().expect("files").iter().map(|f| f.as_str().expect("a path").into()).collect();
         for file in &files {
-            let mut text = std::fs::read_to_string(file).expect("a configuration");
-            // The release before has no allow-lists.
-            if let (Some(_), Some(from), Some(to)) = (&program, text.find("[tenant.inbox.allow]"), text.find("[tenant.inbox.face]"))
-            {
-                text.replace_range(from..to, "");
-            }
-            if program.is_some() {
-                text = text.replace("sign_in.reject_common_passwords = true\n", "");
-            }
+            let text = std::fs::read_to_string(file).expect("a configuration");
             // A node fills each new segment with zeroes. At the default size, three starting nodes saturate a disk for seconds.
             std::fs::write(file, format!("segment_mib = 4\n{text}{more}")).expect("written");
         }
@@ -114,7 +115,7 @@ impl Stand {
             std::fs::write(path.join(name), text).expect("written");
         }
         let token = std::fs::read_to_string(path.join("admin.token")).expect("a token").trim().to_owned();
-        Self { nodes: Vec::new(), files, port, token, program, hosts: Vec::new(), _dir: dir }
+        Self { nodes: Vec::new(), files, port, token, program: None, hosts: Vec::new(), _dir: dir }
     }
 
     /// A node as its file says, in the directory that it names.

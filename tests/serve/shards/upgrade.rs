@@ -2,6 +2,7 @@
 
 mod nightly {
     use crate::serve::cluster::crowd::Crowd;
+    use crate::serve::cluster::stand::last_release;
     use crate::serve::shards::stand::{Plan, Stand};
     use crate::serve::talk::meet;
     use std::process::Command;
@@ -9,11 +10,9 @@ mod nightly {
 
     const FIRST: [&str; 3] = ["s1a", "s1b", "s1c"];
 
-    /// `./verify --nightly upgrade` builds each release and names its binary in `TIDEGATE_OLD_RELEASE`.
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn an_upgraded_cluster_gains_a_shard_and_loses_nothing() {
-        let old =
-            std::env::var_os("TIDEGATE_OLD_RELEASE").expect("TIDEGATE_OLD_RELEASE is not set: run `./verify --nightly upgrade`");
+        let old = last_release();
         let mut stand = Stand::written(Plan::of(&[3], 0));
         let of_old_release = |name: &str| {
             let (mut serve, mut command) = (stand.serve(name), Command::new(&old));

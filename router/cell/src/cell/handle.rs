@@ -247,12 +247,6 @@ impl CellHandle {
         self.shared().transcripts.head(tenant, conversation)
     }
 
-    /// How much the transcript index holds. O(conversations).
-    #[must_use]
-    pub fn transcript_size(&self) -> TranscriptSize {
-        self.shared().transcripts.size()
-    }
-
     /// The transcript index itself, for whoever serves many reads.
     #[must_use]
     pub fn transcripts(&self) -> Arc<Transcripts> {

@@ -66,7 +66,7 @@ kinds! {
     MEMBERSHIP = 50, AllShards, Document, [User], NoCustomerData, UntilDeleted, AsBackedUp, Export::None;
     /// The codes by which somebody has become the first administrator.
     SPENT_CODES = 51, AllShards, Document, [], NoCustomerData, Forever, AsBackedUp, Export::None;
-    /// The release that a token is pinned to. It outlives the token and its tenant.
+    /// Retired: nothing reads or writes it. Stored documents keep their scope.
     TOKEN_VOCABULARY = 52, AllShards, Document, [], NoCustomerData, Forever, AsBackedUp, Export::None;
     /// The notes that mention an agent, by number. Those older than 30 days are hidden, and go at the next write.
     MENTIONS = 60, Tenant, Document, [Conversation, User], KeptAsIds, Bounded, AsBackedUp, Export::None;

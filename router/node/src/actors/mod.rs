@@ -472,11 +472,6 @@ impl Live {
         told
     }
 
-    /// Plants a fault in a conversation's half: it fails at its next message.
-    pub fn fail_conversation(&self, key: ConversationKey) {
-        self.inner.tree.conversations.fail(key);
-    }
-
     /// Plants a fault in a seat's half.
     pub fn fail_seat(&self, key: SeatKey) {
         self.inner.tree.seats.fail(key);

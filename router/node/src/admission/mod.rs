@@ -161,12 +161,8 @@ impl Admission {
         self.limiter.lock().admit(tenant, self.has_priority(tenant, account))
     }
 
-    /// Refuses a new customer if [`Self::admit`] would. Otherwise it changes nothing, and the caller must still ask that.
-    pub fn refuse_early(&self, tenant: TenantId, account: AccountId) -> Option<Millis> {
-        self.limiter.lock().refuse(tenant, self.has_priority(tenant, account))
-    }
-
-    /// Like [`Self::refuse_early`], but keeps a place for a second for the customer who passes. Ask only once for each attempt.
+    /// Refuses a new customer if [`Self::admit`] would, which the caller must still ask. It keeps a place for a second for the customer
+    /// who passes, so ask only once for each attempt.
     pub fn reserve(&self, tenant: TenantId, account: AccountId) -> Option<Millis> {
         self.limiter.lock().reserve(tenant, self.has_priority(tenant, account))
     }

@@ -122,10 +122,6 @@ impl Admins {
         if bool::from(found) { self.rows.get(at as usize).map(|(_, grant)| grant) } else { None }
     }
 
-    pub(crate) fn has_name(&self, name: &str) -> bool {
-        self.rows.iter().any(|(_, grant)| grant.name == name)
-    }
-
     fn hash(&self, token: &str) -> [u8; 32] {
         *blake3::keyed_hash(&self.key, token.as_bytes()).as_bytes()
     }

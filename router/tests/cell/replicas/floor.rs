@@ -9,7 +9,7 @@ use crate::cell::support::{self, Hand};
 use std::sync::{Arc, Mutex};
 use tidegate_core::rig::{Rig, RigConfig};
 use tidegate_journal::FaultyDisk;
-use tidegate_model::input::{Admin, Input};
+use tidegate_model::input::Input;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Outcome, Output};
 use tidegate_model::port::PortError;
