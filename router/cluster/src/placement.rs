@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
-use tidegate_model::wire::{Refused, Request, ServiceId, WireError};
+use tidegate_model::wire::{Refused, Request, ServiceId};
 use tidegate_model::{CellId, Millis, NodeId, TenantId};
 use tidegate_store::files::{PRIVATE, locate};
 use tidegate_store::notes;
@@ -231,12 +231,7 @@ async fn ask_majority(
             async move { (node, transport.request(node, request, PATIENCE).await) }
         };
         for (node, answer) in join_all(silent.iter().map(ask)).await {
-            let theirs: Placement = match answer.map(|answer| read(&answer)) {
-                Ok(Ok(theirs)) => theirs,
-                // A build that does not know the question has one cell.
-                Err(WireError::Refused(Refused::Invalid(_))) => Placement { cells: 1, ..Placement::default() },
-                _ => continue,
-            };
+            let Ok(Ok(theirs)) = answer.map(|answer| read::<Placement>(&answer)) else { continue };
             if theirs.cells != wanted.cells {
                 return Err(PlacementError::Others { node, theirs: theirs.cells, ours: wanted.cells });
             }

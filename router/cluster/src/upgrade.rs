@@ -10,6 +10,7 @@ use std::time::Duration;
 use tidegate_cell::cell::OLDEST_SERVED_VERSION;
 use tidegate_core::Tenant;
 use tidegate_model::input::{Admin, Input};
+use tidegate_model::port::PortError;
 use tokio::time::sleep;
 
 /// Between two looks while the node starts.
@@ -41,7 +42,12 @@ impl Cluster {
         let cell = self.inner.cell.get().filter(|cell| self.has_caught_up(cell))?;
         let mut are_all_raised = true;
         for tenant in cell.tenants() {
-            if cell.query(tenant, Tenant::version).await.ok()? < OLDEST_SERVED_VERSION {
+            let version = match cell.query(tenant, Tenant::version).await {
+                // It is only in this node's configuration so far.
+                Err(PortError::Unknown) => continue,
+                version => version.ok()?,
+            };
+            if version < OLDEST_SERVED_VERSION {
                 are_all_raised = false;
                 // Such a node would stop deciding at the entry.
                 if self.inner.peers.lock().values().any(|peer| peer.is_there() && is_too_old(&peer.news)) {

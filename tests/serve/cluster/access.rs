@@ -20,7 +20,6 @@ async fn settled(stand: &Stand, token: &str) -> usize {
     for at in 0..3 {
         stand.until(at, "the record of the configuration", |_| stand.directory(at).join("configuration.json").exists());
     }
-    stand.until(leader, "version 7", |_| stand.ask(leader, "DELETE", "/v1/tenants/1/agents/77", &json!({})).status == 404);
     assert_eq!(call(stand.node(leader), token, "GET", "agents/1", Value::Null).await.0, 200);
     leader
 }

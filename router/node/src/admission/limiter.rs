@@ -187,7 +187,7 @@ impl Limiter {
     }
 
     /// Counts a refusal and returns its delay, if the tenant has no token for this customer.
-    pub fn refuse(&mut self, tenant: TenantId, has_priority: bool) -> Option<Millis> {
+    fn refuse(&mut self, tenant: TenantId, has_priority: bool) -> Option<Millis> {
         let share = self.shares.get_mut(&tenant).filter(|_| self.is_enabled)?;
         if self.active.insert(tenant) {
             share.tokens = self.terms.bucket(share).1;
