@@ -14,7 +14,7 @@ fn rewrite(stand: &Stand, at: usize, edit: impl Fn(&str) -> String) {
     std::fs::write(stand.directory(at).with_extension("toml"), edit(&stand.configuration(at))).expect("written");
 }
 
-/// Until every node has applied its file once and the newest routing logic is in use.
+/// Until every node has applied its file once.
 async fn settled(stand: &Stand, token: &str) -> usize {
     let leader = stand.leader();
     for at in 0..3 {
