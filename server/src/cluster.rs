@@ -25,7 +25,7 @@ use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId, Wire, WireError};
 use tidegate_model::{Millis, NodeId};
 use tidegate_router::cluster::Transport;
-use tidegate_router::internal::NodeBuilder;
+use tidegate_router::node::NodeConfig;
 use tidegate_router::node::{Cells, NodeHandle};
 use tidegate_wire::{AllowList, Config, Identity, NodeWire};
 use tokio::runtime::{Builder, Handle, Runtime};
@@ -200,10 +200,10 @@ impl Service for OnRuntime {
 }
 
 /// Starts the node's cells on its transport; `dir` is its data directory.
-pub async fn join(membership: &Membership, link: &Link, cells: Vec<(NodeBuilder, RealDisk)>, dir: &Path) -> anyhow::Result<Cells> {
+pub async fn join(membership: &Membership, link: &Link, cells: Vec<(NodeConfig, RealDisk)>, dir: &Path) -> anyhow::Result<Cells> {
     let (first, _) = cells.first().context("a node without a cell")?;
     let nodes = membership.nodes.iter().map(|member| member.id).collect();
-    let mut cluster = tidegate_router::internal::config_for_cell(nodes, membership.me, entropy()?, first.cell());
+    let mut cluster = tidegate_router::cluster::ClusterConfig::new(nodes, membership.me, entropy()?, &first.cell);
     cluster.placement = Some(dir.join("placement"));
     cluster.decides = membership.decides;
     let joined = tidegate_listener::internal::join_cells(cells, cluster, link.carrier.clone()).await;
@@ -376,7 +376,7 @@ async fn start_transport(membership: &Membership, data: Option<(&Path, &data_key
     let runtime = Builder::new_multi_thread().worker_threads(threads).thread_name("consensus").enable_all().build();
     let runtime = runtime.context("the runtime did not start")?;
     let (consensus, runtime) = (runtime.handle().clone(), Consensus(Some(runtime)));
-    // A node without a notice passes for one of an earlier release, so nobody is let in before it is published.
+    // A node without a notice passes for one that is too old, so nobody is let in before it is published.
     let (wire, secrets) = {
         let _entered = consensus.enter();
         let wire = NodeWire::start(config, listen).context("the cluster port")?;

@@ -18,7 +18,6 @@
 mod balance;
 mod catch_up;
 mod clock;
-mod compat;
 mod conditional;
 mod distance;
 mod forward;
@@ -44,6 +43,7 @@ mod site;
 mod snapshots;
 mod stores;
 mod transfer;
+mod upgrade;
 mod versions;
 
 pub use leader_term::{Passed, Reign};
@@ -86,8 +86,8 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-use tidegate_cell::cell::{CellHandle, CellSink, Intake, RecoveryReport, StartError};
-use tidegate_cell::internal::CellBuilder;
+use tidegate_cell::cell::{Cell, CellConfig, CellHandle, CellSink, ENTRY_BYTES_MAX, Intake, RecoveryReport, Retain, StartError};
+use tidegate_core::SEM_VERSION;
 use tidegate_journal::Disk;
 use tidegate_model::port::{PortError, TranscriptItem};
 use tidegate_model::wire::{Request, Service, ServiceId, Wire};
@@ -135,11 +135,30 @@ pub struct ClusterConfig {
     pub nodes: Vec<NodeId>,
     /// The replicated log.
     pub log: tidegate_replica::Config,
-    /// The newest version of the deciding code that this node may be asked to decide by ([`tidegate_core::SEM_VERSION`]). A smaller one holds
-    /// all nodes back, so that the release before can return.
+    /// The newest version of the deciding code that this node may be asked to decide by ([`SEM_VERSION`]). A smaller one holds
+    /// all nodes back, so that the release before can return, but never below [`tidegate_cell::cell::OLDEST_SERVED_VERSION`].
     pub decides: u32,
     /// The file that records which tenant lives in which cell. Without it that is the caller's to keep the same, everywhere and for ever.
     pub placement: Option<PathBuf>,
+}
+
+impl ClusterConfig {
+    /// The place of node `me`, with a log that fits the cell: its segments, its retention, its longest batches. `entropy` is another number at
+    /// each start.
+    #[must_use]
+    pub fn new(nodes: Vec<NodeId>, me: NodeId, entropy: u64, cell: &CellConfig) -> Self {
+        let mut log = tidegate_replica::Config::new(me, entropy);
+        log.journal.segment_bytes = cell.segment_bytes;
+        log.journal.max_payload_bytes = (ENTRY_BYTES_MAX as u32).min(cell.segment_bytes / 2);
+        log.retain = match cell.retain {
+            Retain::All => tidegate_replica::Retain::All,
+            Retain::Bytes(bytes) => tidegate_replica::Retain::Bytes(bytes),
+        };
+        log.limits.parts = log.limits.parts.max(cell.batch_entries);
+        // A batch may be longer than it should by its last entry.
+        log.limits.record_bytes = log.limits.record_bytes.max(cell.batch_bytes + 2 * ENTRY_BYTES_MAX);
+        Self { nodes, log, decides: SEM_VERSION, placement: None }
+    }
 }
 
 /// Why a node did not join its cluster.
@@ -227,6 +246,8 @@ struct Inner {
     caught_up: AtomicBool,
     /// Whether it has once tried to bring what is configured into the log.
     bootstrapped: AtomicBool,
+    /// Whether it has seen every tenant at a version that serves.
+    is_upgraded: AtomicBool,
     /// The term in which an operator wanted this node to lead.
     kept: AtomicU64,
     /// Whether the node drains.
@@ -276,6 +297,7 @@ impl Cluster {
             goal: OnceLock::new(),
             caught_up: AtomicBool::new(false),
             bootstrapped: AtomicBool::new(false),
+            is_upgraded: AtomicBool::new(false),
             kept: AtomicU64::new(0),
             leaving: AtomicBool::new(false),
             ended: AtomicBool::new(false),
@@ -379,12 +401,12 @@ impl Cluster {
         led && self.why_unfit().is_none() && cell.why_void().is_none() && self.has_caught_up(cell) && self.is_past_its_start()
     }
 
-    /// Whether this node has learnt of the removals and erasures that it missed before it started. Once true, it stays true.
+    /// Whether this node is upgraded, and has learnt of the removals and erasures that it missed before it started. Once true, it stays true.
     #[doc(hidden)]
     pub fn is_past_its_start(&self) -> bool {
         let has_log =
             self.inner.caught_up.load(Ordering::Acquire) || self.inner.cell.get().is_some_and(|cell| self.has_caught_up(cell));
-        has_log && self.knows_grants() && self.inner.depot.is_current()
+        has_log && self.inner.is_upgraded.load(Ordering::Acquire) && self.knows_grants() && self.inner.depot.is_current()
     }
 
     fn is_leaving(&self) -> bool {
@@ -421,20 +443,20 @@ impl Cluster {
     /// Starts the cell on the replicated log; blocks.
     pub fn start_cell<D: Disk + Clone>(
         &self,
-        config: CellBuilder,
+        mut config: CellConfig,
         disk: D,
         sink: Box<dyn CellSink>,
     ) -> Result<(CellHandle, RecoveryReport), StartError> {
         let Inner { me, site, group, clocks, .. } = &*self.inner;
-        let source = Arc::new(clock::Majority(Arc::clone(config.source()), Arc::clone(clocks)));
+        config.source = Arc::new(clock::Majority(Arc::clone(&config.source), Arc::clone(clocks)));
         let files = Arc::new(GroupFiles::new(group.clone(), site.log.files()));
         let log_files = Arc::clone(&files);
         let (place, runtime) = ((*me, group.clone(), Arc::clone(clocks)), site.consensus.clone());
         let cluster = Arc::downgrade(&self.inner);
-        config
-            .with_source(source)
-            .with_key_lookup(move |tenant, input| Self { inner: cluster.upgrade()? }.fetch_key_for(tenant, input))
-            .start_replica(*me, disk, sink, files, move |after| Ok(Box::new(Replicated::new(place, log_files, after, runtime)?)))
+        config.fetch_key = Some(Arc::new(move |tenant, input| Self { inner: cluster.upgrade()? }.fetch_key_for(tenant, input)));
+        Cell::start_replica(config, *me, disk, sink, files, move |after| {
+            Ok(Box::new(Replicated::new(place, log_files, after, runtime)?))
+        })
     }
 
     /// The cell and what stands around it are there: the node speaks to the others from now on.
@@ -453,6 +475,7 @@ impl Cluster {
         self.inner.runtime.spawn(self.clone().keep_comparing_shelves());
         self.inner.site.consensus.spawn(self.clone().keep_looking());
         self.inner.runtime.spawn(self.clone().keep_members());
+        self.inner.runtime.spawn(self.clone().upgrade_tenants());
         self.inner.runtime.spawn(self.clone().keep_versions());
     }
 
@@ -483,13 +506,7 @@ impl Cluster {
 
     /// What is configured stands in the log, as far as it could be brought there: nobody's readiness waits for it any more.
     pub fn end_bootstrap(&self) {
-        if !self.inner.bootstrapped.load(Ordering::Acquire) {
-            let cluster = self.clone();
-            self.inner.runtime.spawn(async move {
-                cluster.raise_new_tenants().await;
-                cluster.inner.bootstrapped.store(true, Ordering::Release);
-            });
-        }
+        self.inner.bootstrapped.store(true, Ordering::Release);
     }
 
     /// Whether this node leads and takes inputs.
@@ -524,7 +541,7 @@ impl Cluster {
     }
 
     /// Gives the others the text of a policy before its entry, which has its hash alone. Returns once a majority has it, or all have answered:
-    /// a release that does not know the question fetches it later.
+    /// the others fetch it later.
     pub async fn spread_text(&self, text: &str) {
         let (others, question) = (self.other_voting(), Question::Text(text.to_owned()));
         let answers: FuturesUnordered<_> = others.iter().map(|peer| self.ask(*peer, &question)).collect();

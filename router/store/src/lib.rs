@@ -7,7 +7,6 @@
 pub mod audit;
 pub mod auth;
 pub mod blobs;
-mod compat;
 pub mod documents;
 pub mod events;
 pub mod files;
@@ -38,8 +37,9 @@ pub mod internal {
 
     /// The record store.
     pub mod records {
-        pub use crate::documents::ordered::{Convert, Converted, Merging, Ordered, WithRecords, is_merged, record_of};
-        pub use crate::documents::transaction::{Transaction, Written};
+        pub use crate::documents::ordered::{Ordered, WithRecords, is_merged, record_of};
+        pub use crate::documents::transaction::Transaction;
+        pub use crate::documents::upgrade::Convert;
         pub use crate::records::*;
     }
 
@@ -96,11 +96,6 @@ pub mod internal {
     /// When a token last got a secret or was changed otherwise.
     pub fn token_changed_ms(tokens: &crate::auth::Tokens, id: &str) -> Option<u64> {
         tokens.changed_ms(id)
-    }
-
-    /// Whether a configured token has this name.
-    pub fn has_configured_token(admins: &crate::auth::Admins, name: &str) -> bool {
-        admins.has_name(name)
     }
 
     /// Sets how many API tokens each tenant may have, and how many may be node-wide. Existing ones stay. Returns the limit before.

@@ -14,13 +14,12 @@ fn rewrite(stand: &Stand, at: usize, edit: impl Fn(&str) -> String) {
     std::fs::write(stand.directory(at).with_extension("toml"), edit(&stand.configuration(at))).expect("written");
 }
 
-/// Until every node has applied its file once and the newest routing logic is in use.
+/// Until every node has applied its file once.
 async fn settled(stand: &Stand, token: &str) -> usize {
     let leader = stand.leader();
     for at in 0..3 {
         stand.until(at, "the record of the configuration", |_| stand.directory(at).join("configuration.json").exists());
     }
-    stand.until(leader, "version 7", |_| stand.ask(leader, "DELETE", "/v1/tenants/1/agents/77", &json!({})).status == 404);
     assert_eq!(call(stand.node(leader), token, "GET", "agents/1", Value::Null).await.0, 200);
     leader
 }
