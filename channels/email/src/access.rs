@@ -8,9 +8,9 @@ use crate::thread::Thread;
 use std::sync::Arc;
 use tidegate_channels::channel::Host;
 use tidegate_http::Problem;
+use tidegate_model::ConversationId;
 use tidegate_model::output::{Item, Outcome};
 use tidegate_model::port::{AgentGrant, BlobError, OpenClaim, PortError};
-use tidegate_model::{ConversationId, Timestamp};
 
 #[derive(Clone)]
 pub(crate) struct Desk {

@@ -16,11 +16,10 @@ use crate::token::{Signer, Token};
 use crate::verify::Verifier;
 use parking_lot::{Mutex, RwLock};
 use std::collections::{BTreeMap, HashMap};
-use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use tidegate_channels::channel::{Host, Status};
 use tidegate_channels::provider::{Account, Health};
-use tidegate_model::port::PortError;
 use tidegate_model::{AccountId, ConversationId, SeatId, TenantId};
 
 /// The default limit: 25 MB of attachments once they are encoded.

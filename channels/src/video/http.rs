@@ -10,7 +10,6 @@ use crate::shared::Shared;
 use crate::video_session::{Cause, Event, Session};
 use axum::http::StatusCode;
 use tidegate_http::Problem;
-use tidegate_model::annotation::Annotation;
 use tidegate_model::call::CallView;
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::output::{Item, Outcome};

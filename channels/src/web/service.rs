@@ -23,7 +23,7 @@ use tidegate_http::Problem;
 use tidegate_model::hours::Closure;
 use tidegate_model::input::InboundAct;
 use tidegate_model::output::Outcome;
-use tidegate_model::port::{BoxFuture, CustomerGrant, FileFacts, FileOwner, Ingress, PortError, Uploader};
+use tidegate_model::port::{BoxFuture, CustomerGrant, FileFacts, FileOwner, PortError, Uploader};
 use tidegate_model::{AccountId, Millis, QueueName, TenantId, Timestamp};
 use tokio::sync::OnceCell;
 

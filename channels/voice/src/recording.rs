@@ -158,7 +158,6 @@ impl Part {
 
     /// What cannot be saved now is in the next draft.
     async fn save_draft(&mut self) {
-        let Log { host, tenant, .. } = &self.log;
         if self.drafted_bytes == self.audio.len() {
             return;
         }

@@ -8,7 +8,6 @@ use crate::error::Error;
 use crate::users::NODE;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
-use tidegate_core::Tenant;
 use tidegate_feature::internal::kinds;
 use tidegate_model::TenantId;
 use tidegate_model::port::PortError;

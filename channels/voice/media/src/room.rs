@@ -7,7 +7,7 @@ use crate::jitter::Playout;
 use crate::leg::{Connected, Leg};
 use crate::playlist::Play;
 use crate::rtp::Packet;
-use crate::sdp::{Agreement, Format, Remote};
+use crate::sdp::{Agreement, Format};
 use crate::statistics::Statistics;
 use crate::stream::Stream;
 use crate::vad::{Detector, Heard};

@@ -1,7 +1,6 @@
 //! SDP offer and answer (RFC 3264) for one audio stream: a [`Session`] with [`Options`] reaches an [`Agreement`].
 
 pub use crate::codec::Codec;
-use crate::g711::Law;
 use crate::srtp::{Crypto, Key};
 use std::net::{IpAddr, SocketAddr};
 use std::ops::RangeInclusive;
@@ -92,23 +91,6 @@ pub struct Agreement {
     pub(crate) secrets: Option<Secrets>,
 }
 
-/// What a peer's description says of its plain G.711 audio.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Remote {
-    /// Where it receives RTP.
-    pub address: SocketAddr,
-    /// Where it receives RTCP.
-    pub rtcp_port: u16,
-    /// The law that it prefers, with its payload type.
-    pub codec: (Law, u8),
-    /// The payload type of keys (RFC 4733).
-    pub events: Option<u8>,
-    /// Whether it sends audio.
-    pub sends: bool,
-    /// Whether it wants audio. It does not while it holds the call.
-    pub receives: bool,
-}
-
 impl Options {
     /// `codecs` are in order of preference. With none, G.711 is offered and preferred, and every codec is accepted.
     pub fn new(codecs: Vec<Codec>, srtp: Srtp, keys: Keys) -> Self {
@@ -170,20 +152,6 @@ impl Agreement {
     pub(crate) fn format(&self, kind: u8) -> Option<Format> {
         let laws = FORMATS[..G711.len()].iter().map(|(number, format, _)| (*number, *format));
         self.formats.iter().flatten().copied().chain(laws).find(|(number, _)| *number == kind).map(|(_, format)| format)
-    }
-
-    pub(crate) fn of(Remote { address, rtcp_port, codec: (law, number), events, sends, receives }: Remote) -> Self {
-        let (codec, mut formats) = ((if law == Law::Mu { Codec::Pcmu } else { Codec::Pcma }, number), [None; _]);
-        formats[0] = Some((number, Format::Audio(codec.0)));
-        formats[1] = events.map(|number| (number, Format::Events { ticks: 1 }));
-        Self { address, rtcp_port, codec, events, packet_ms: None, formats, has_tones: false, sends, receives, secrets: None }
-    }
-
-    fn remote(self) -> Option<Remote> {
-        let Self { address, rtcp_port, codec: (codec, number), events, sends, receives, secrets: None, .. } = self else {
-            return None;
-        };
-        Some(Remote { address, rtcp_port, codec: (codec.law()?, number), events, sends, receives })
     }
 }
 
@@ -364,17 +332,6 @@ impl Session {
         self.offer()
     }
 
-    /// Like [`Self::read_answer`], for plain G.711 only.
-    pub fn answered(answer: &[u8]) -> Option<Remote> {
-        sections(&String::from_utf8_lossy(answer)).iter().find_map(|section| section.read(&Options::default(), &[])?.0.remote())
-    }
-
-    /// Like [`Self::read_offer`], for plain G.711 only.
-    pub fn answer(&mut self, offer: &[u8]) -> Option<(String, Remote)> {
-        let (answer, agreement) = Self::answered(offer).and_then(|_| self.read_offer(offer))?;
-        Some((answer, agreement.remote()?))
-    }
-
     /// Reads an answer to our offer; nothing if it has no audio that we accept.
     pub fn read_answer(&mut self, answer: &[u8]) -> Option<Agreement> {
         let answer = String::from_utf8_lossy(answer);
@@ -519,17 +476,15 @@ mod tests {
         let offer = "v=0\nc=IN IP4 192.0.2.1\na=sendonly\nm=video 9 RTP/AVP 31\nm=audio 4000 RTP/SAVP 0\n\
                      m=audio 5000 RTP/AVP 18 8 0 96 97\nc=IN IP4 192.0.2.2\na=rtpmap:96 telephone-event/48000\na=rtpmap:97 TELEPHONE-EVENT/8000\n";
         let mut session = Session::new(([127, 0, 0, 1], 20_000).into());
-        let (answer, remote) = session.answer(offer.as_bytes()).expect("G.711");
+        let (answer, agreed) = session.read_offer(offer.as_bytes()).expect("G.711");
         let address = ([192, 0, 2, 2], 5_000).into();
-        assert_eq!(
-            remote,
-            Remote { address, rtcp_port: 5_001, codec: (Law::A, 8), events: Some(97), sends: true, receives: false }
-        );
+        assert_eq!((agreed.address, agreed.rtcp_port, agreed.codec), (address, 5_001, (Codec::Pcma, 8)));
+        assert_eq!((agreed.events, agreed.sends, agreed.receives), (Some(97), true, false));
         let streams: Vec<_> = answer.lines().filter(|line| line.starts_with("m=")).collect();
         assert_eq!(streams, ["m=video 0 RTP/AVP 31", "m=audio 0 RTP/SAVP 0", "m=audio 20000 RTP/AVP 8 97"]);
         assert!(answer.ends_with("a=recvonly\r\n") && answer.contains(" 1 IN IP4"), "{answer}");
-        assert_eq!(session.answer(offer.as_bytes()).expect("G.711").0, answer);
+        assert_eq!(session.read_offer(offer.as_bytes()).expect("G.711").0, answer);
         assert!(session.offer().contains(" 2 IN IP4"));
-        assert!(session.answer(b"c=IN IP4 192.0.2.1\nm=audio 5000 RTP/AVP 18").is_none());
+        assert!(session.read_offer(b"c=IN IP4 192.0.2.1\nm=audio 5000 RTP/AVP 18").is_none());
     }
 }

@@ -8,7 +8,7 @@ use crate::sweep;
 use tidegate_answers::internal::form::Ending;
 use tidegate_model::call::CallEvent;
 use tidegate_model::input::{Closing, InboundAct, SeatAct};
-use tidegate_model::internal::{CallDirection, CallRecord, since};
+use tidegate_model::internal::{CallDirection, CallRecord};
 use tidegate_model::output::Item;
 use tidegate_model::task::{Task, TaskAction};
 use tidegate_model::{ReasonName, SeatId};

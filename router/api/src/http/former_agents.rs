@@ -12,7 +12,6 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use tidegate_http::Problem;
 use tidegate_model::input::{Admin, Input};
-use tidegate_model::port::Ingress as _;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_people::internal::{AgentKey, Removal};
 use tidegate_store::auth::Permission;

@@ -29,7 +29,7 @@ use tidegate_model::input::{Closing, SeatAct, SeatInput, TransferTo};
 use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX};
 use tidegate_model::name::{ClassName, QueueName, ReasonName};
 use tidegate_model::output::{HandOverReason, Outcome, Parked, Presence, Refusal, Role};
-use tidegate_model::port::{Ingress as _, SeatPort as _};
+use tidegate_model::port::SeatPort as _;
 use utoipa::ToSchema;
 use utoipa::openapi::{RefOr, Schema};
 

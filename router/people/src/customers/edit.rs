@@ -8,9 +8,7 @@ use crate::error::Error;
 use crate::removals::Removal;
 use crate::revision::Precondition;
 use tidegate_feature::internal::{RecordError, TRIES};
-use tidegate_model::port::Ingress;
 use tidegate_store::documents::{Document, DocumentError};
-use tidegate_store::internal::records::WithRecords as _;
 use tidegate_store::internal::{record_key, seal_record};
 use tidegate_store::keys::{EraseError, Whom};
 

@@ -3,7 +3,6 @@
 use super::Directory;
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::output::{CustomerChange, Outcome};
-use tidegate_model::port::{Ingress as _, PortError};
 use tidegate_model::{ConversationId, CustomerId, TenantId};
 use tidegate_node::node::NodeHandle;
 

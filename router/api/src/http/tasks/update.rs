@@ -19,7 +19,6 @@ use serde_json::{Map, Value};
 use tidegate_core::{ConversationView, OwnerRole};
 use tidegate_http::Problem;
 use tidegate_model::output::{Outcome, Refusal};
-use tidegate_model::port::Ingress as _;
 use tidegate_model::task::TaskAction;
 use tidegate_model::{ContactId, SeatId, TenantId};
 use tidegate_node::node::TaskData;
