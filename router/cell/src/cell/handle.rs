@@ -17,7 +17,7 @@ use crate::gauge::Gauges;
 use crate::primitive::atomic::Ordering;
 use crate::primitive::thread::JoinHandle;
 use crate::primitive::{Arc, Mutex, PoisonError};
-use crate::transcript::{TranscriptSize, Transcripts};
+use crate::transcript::Transcripts;
 use std::collections::BTreeMap;
 use std::future::Future;
 use tidegate_core::{Abode, Tenant};
