@@ -3,8 +3,9 @@
 //! After the known fields are taken, whatever is left is refused with the nearest known name. Use [`Object::parse`], the takers,
 //! then [`Object::finish`].
 
-use crate::problem::{Problem, clip};
+use crate::problem::clip;
 use std::borrow::Cow;
+use tidegate_http::Problem;
 use tidegate_http::json::{self, Json};
 
 /// Nesting that a frame may have.
@@ -19,14 +20,6 @@ const ITEMS_MAX: usize = 4_096;
 pub struct Object<'a> {
     fields: Vec<(Cow<'a, str>, Json<'a>)>,
     known: Vec<&'static str>,
-}
-
-/// Longest nesting of brackets outside strings, counted in one pass; stops counting past `max`.
-///
-/// # Errors
-/// When the text nests deeper than `max`.
-pub fn check_depth(bytes: &[u8], max: usize) -> Result<(), Problem> {
-    json::measure(bytes, max, usize::MAX).map_err(|_| Problem::malformed(format!("nested deeper than {max}")))
 }
 
 impl<'a> Object<'a> {

@@ -5,10 +5,11 @@
 //! offer follows that input. Each conversation is a talk of its own; a hand-over is a summary for the next agent, and a transfer to the queue that has
 //! the skill, with a word to the customer. Time is an argument.
 
+use crate::answering::Answer;
 use crate::gate::{Gate, GateLimits, Shut};
 use crate::hooks::ClassRules;
 use crate::jobs::{Job, Output};
-use crate::mind::{Fault, Modes, Question, Reply};
+use crate::mind::{Fault, Modes, Question};
 use crate::services::{Note, Services};
 use crate::talk::{Deed, Route, Talk, Wants, fitting};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -170,8 +171,7 @@ impl Machine {
 
     pub(crate) fn set_services(&mut self, conversation: ConversationId, services: Option<Arc<dyn Services>>, rules: &ClassRules) {
         if let Some(talk) = self.talks.get_mut(&conversation) {
-            talk.logs_turns = rules.logs_turns && services.is_some();
-            talk.promises_with_transfer = rules.promises_with_transfer && services.is_some();
+            talk.logs_turns = services.is_some();
             talk.language.is_account_chinese = rules.is_chinese;
             talk.services = services;
         }
@@ -401,8 +401,12 @@ impl Machine {
     }
 
     /// The mind answered, abstained or failed.
-    pub fn answered(&mut self, now: Timestamp, conversation: ConversationId, number: u32, came: Result<Reply, Fault>) {
-        let output = self.count(now, came.map(|reply| (Output::of(reply.found), reply.tokens)));
+    pub fn answered(&mut self, now: Timestamp, conversation: ConversationId, number: u32, came: Result<Answer, Fault>) {
+        let counted = came.map(|answer| {
+            let tokens = answer.tokens;
+            (Output::of(answer.into_found()), tokens)
+        });
+        let output = self.count(now, counted);
         self.finished(now, conversation, number, output);
     }
 

@@ -4,11 +4,11 @@
 //! under its id until the router has taken it. When the run ends the seat's link goes down and its contacts stay: the next run reads them and goes
 //! on. Whoever starts it gives the contacts back where no next run comes ([`give_back`]).
 
-use crate::answering::{Answering, PlainMind};
+use crate::answering::Answering;
 use crate::hooks::{ClassRules, Hooks};
 use crate::jobs::{self, Output};
 use crate::machine::{Act, AiAgent, Command, Machine, PAGE, Work};
-use crate::mind::{Fault, Mind};
+use crate::mind::Fault;
 use crate::services::LogNote;
 use crate::talk::{LastProgress, Route};
 use futures_util::StreamExt;
@@ -18,7 +18,6 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::input::{Closing, SeatAct, SeatInput};
-use tidegate_model::internal::since;
 use tidegate_model::output::{HandOver, Outcome, Presence, Refusal, SeatNotice};
 use tidegate_model::port::{BoxFuture, Ingress, PortError, SeatPort, SeatSink, TranscriptItem};
 use tidegate_model::{ClaimId, ClassName, CommandId, ConversationId, Millis, QueueName, SeatId, TenantId, Timestamp};
@@ -137,15 +136,11 @@ enum Came {
     Rested(ConversationId),
 }
 
-/// Serves contacts on a seat until `until` resolves.
+/// Serves contacts on a seat until `until` resolves. The settings in `agent` may change meanwhile.
 ///
 /// # Errors
 /// [`AiError`]; a busy router is none, and neither is a mind that fails.
-pub async fn serve(ports: Ports, agent: AiAgent, mind: Arc<dyn Mind>, until: impl Future<Output = ()>) -> Result<(), AiError> {
-    run(ports, watch::channel(agent).1, Arc::new(PlainMind(mind)), None, until).await
-}
-
-pub(crate) async fn run(
+pub async fn serve(
     ports: Ports,
     mut agent: watch::Receiver<AiAgent>,
     mind: Arc<dyn Answering>,
@@ -225,7 +220,7 @@ pub(crate) async fn run(
                 Came::Job(conversation, _, number, output) => machine.finished(now(), conversation, number, output),
                 Came::Logged(conversation, _, n) => machine.logged(now(), conversation, n),
                 Came::Class(conversation, class, rules) => {
-                    let services = hooks.as_ref().filter(|_| rules.logs_steps).map(|hooks| hooks.services());
+                    let services = hooks.as_ref().map(|hooks| hooks.services());
                     machine.set_services(conversation, services, &rules);
                     machine.class_with_rules(now(), conversation, class, rules.idle_limit, rules.is_people_only);
                 }
@@ -281,8 +276,7 @@ async fn hand_over(
 
 /// Ends a chat that timed out as missed. The router reads no text, so it takes "I am not sure" for an answer.
 async fn end_unanswered(ports: Ports, number: u64, conversation: ConversationId, claim: ClaimId) -> Came {
-    let is_known = ports.ingress.logic_version(ports.tenant).await.is_ok_and(|version| version >= since::OUTCOMES);
-    let act = if is_known { SeatAct::Close { claim, exit: Closing::Unanswered } } else { SeatAct::TimeOut { claim } };
+    let act = SeatAct::Close { claim, exit: Closing::Unanswered };
     Came::Command(Some(conversation), Command::TimeOut(claim), ports.act(number, act).await)
 }
 
@@ -334,7 +328,11 @@ pub async fn give_back(ports: &Ports) -> Result<(), AiError> {
     ports.act(0, SeatAct::LeaseEnd).await.map(drop).map_err(AiError::Closed)
 }
 
-pub(crate) async fn hand_over_all(ports: &Ports, people: QueueName, log: &LogNote) -> Result<(), PortError> {
+/// Moves the contacts of a seat that nobody serves any more to `people`, and signs it out. `ports.run` must be new.
+///
+/// # Errors
+/// The router took no command.
+pub async fn hand_over_all(ports: &Ports, people: QueueName, log: &LogNote) -> Result<(), PortError> {
     ports.act(0, SeatAct::LinkDown).await?;
     let claims = ports.seats.snapshot(ports.tenant, ports.seat).await?.claims;
     // A parked contact waits for its customer, and is routed anew when they write.

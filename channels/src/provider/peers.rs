@@ -15,7 +15,6 @@ use crate::verified::{UNION_ID, VerifiedCustomer};
 use parking_lot::Mutex;
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use tidegate_model::annotation::{Annotation, Profile};
 use tidegate_model::internal::Fact;
 use tidegate_model::internal::unavailable::{TRY_LATER, is_placeholder};
@@ -168,8 +167,6 @@ impl Table {
 #[derive(Default)]
 pub struct Peers {
     table: Mutex<Table>,
-    /// The tenant's log is known to take verified ids.
-    pub(super) logs_verified: AtomicBool,
 }
 
 impl Peers {
@@ -254,7 +251,7 @@ impl Peers {
         self.change(conversation, |peer| peer.taps.iter().find(|(own, _)| *own == event).map(|(_, tap)| *tap))?
     }
 
-    /// Says what an event of a customer who was just heard is. [`super::Event`] is released, and cannot carry that.
+    /// Says what an event of a customer who was just heard is.
     pub(crate) fn set_fact(&self, conversation: ConversationId, event: EventId, fact: Fact) {
         self.change(conversation, |peer| {
             peer.facts.truncate(FACTS_MAX - 1);

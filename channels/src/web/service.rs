@@ -11,7 +11,7 @@ use crate::channel::{CallOffers, Running};
 use crate::chat_mail::ChatNote;
 use crate::drain::{Drain, RETRY_AFTER};
 use crate::gauges::{Gauge, Level, Slot};
-use crate::problem::Problem;
+use crate::problem;
 use crate::shared::Shared;
 use axum::routing::{get, post};
 use parking_lot::Mutex;
@@ -19,9 +19,9 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
+use tidegate_http::Problem;
 use tidegate_model::hours::Closure;
 use tidegate_model::input::InboundAct;
-use tidegate_model::internal::since;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{BoxFuture, CustomerGrant, FileFacts, FileOwner, Ingress, PortError, Uploader};
 use tidegate_model::{AccountId, Millis, QueueName, TenantId, Timestamp};
@@ -205,7 +205,7 @@ impl WebService {
     pub(super) fn refuse_session(&self, wait: Millis) -> Problem {
         // Spreads the retries over two seconds.
         let refused = self.sessions_limited.fetch_add(1, Ordering::Relaxed);
-        Problem::rate(Millis(wait.0 + refused.wrapping_mul(1_237) % 2_000))
+        problem::rate_limited(Millis(wait.0 + refused.wrapping_mul(1_237) % 2_000))
     }
 }
 
@@ -260,14 +260,14 @@ pub(super) fn accept(shared: &Shared, grant: &CustomerGrant, submission: Submiss
     {
         return Box::pin(std::future::ready(Err(PortError::Busy { retry_after })));
     }
-    if matches!(submission.act, CustomerAct::Reply { .. }) {
-        return Box::pin(accept_reply(Arc::clone(&shared.ingress), grant.clone(), submission));
-    }
-    if submission.act == CustomerAct::Leave {
-        return Box::pin(end_chat(Arc::clone(&shared.ingress), grant.clone(), submission));
-    }
     let CustomerAct::File { file } = &submission.act else {
-        return shared.ingress.accept(grant.tenant, submission.inbound(grant, &FileFacts::default()));
+        let no_file = FileFacts::default();
+        let mut inbound = submission.inbound(grant, &no_file);
+        // Unlike a caller, a visitor can still be answered after they have left.
+        if submission.act == CustomerAct::Leave {
+            inbound.act = InboundAct::EndChat;
+        }
+        return shared.ingress.accept(grant.tenant, inbound);
     };
     let owner = FileOwner { tenant: grant.tenant, conversation: grant.conversation, by: Uploader::Customer };
     let (blobs, ingress, grant, file) = (shared.config.blobs.clone(), Arc::clone(&shared.ingress), grant.clone(), file.clone());
@@ -276,28 +276,4 @@ pub(super) fn accept(shared: &Shared, grant: &CustomerGrant, submission: Submiss
         let accepted = ingress.accept(grant.tenant, submission.inbound(&grant, &facts));
         accepted.await
     })
-}
-
-/// A visitor can still be answered after they have left. Until every node knows that, they leave as a caller does.
-async fn end_chat(ingress: Arc<dyn Ingress>, grant: CustomerGrant, submission: Submission) -> Result<Outcome, PortError> {
-    let no_file = FileFacts::default();
-    let mut inbound = submission.inbound(&grant, &no_file);
-    match ingress.logic_version(grant.tenant).await {
-        Ok(version) if version >= since::OWED_WORK => inbound.act = InboundAct::EndChat,
-        Ok(_) | Err(PortError::Unknown) => {}
-        Err(error) => return Err(error),
-    }
-    ingress.accept(grant.tenant, inbound).await
-}
-
-/// Until every node can read a reply, it is logged as an ordinary message.
-async fn accept_reply(ingress: Arc<dyn Ingress>, grant: CustomerGrant, submission: Submission) -> Result<Outcome, PortError> {
-    let (version, no_file) = (ingress.logic_version(grant.tenant).await?, FileFacts::default());
-    let mut inbound = submission.inbound(&grant, &no_file);
-    if let InboundAct::Reply { body, .. } = inbound.act
-        && version < since::AI_STEPS
-    {
-        inbound.act = InboundAct::Message { body };
-    }
-    ingress.accept(grant.tenant, inbound).await
 }

@@ -7,13 +7,14 @@
 use crate::config::Inbox;
 use crate::ids;
 use crate::item::conversation_text;
-use crate::problem::Problem;
+use crate::problem;
 use crate::shared::Shared;
 use crate::verified::{VerifiedCustomer, verified_customer};
 use parking_lot::Mutex;
 use serde::Serialize;
 use std::collections::HashMap;
 use std::sync::Arc;
+use tidegate_http::Problem;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::internal::unavailable::{TRY_LATER, is_placeholder};
@@ -144,7 +145,7 @@ impl SignIns {
 
     /// Refuses such a grant. Call it before a write, and after a read, so that it has seen all that was read.
     pub(crate) async fn check(&self, shared: &Shared, grant: &CustomerGrant) -> Result<(), Problem> {
-        if self.is_superseded(shared, grant).await.map_err(|error| Problem::port(&error))? { Err(superseded()) } else { Ok(()) }
+        if self.is_superseded(shared, grant).await.map_err(|error| problem::of_port(&error))? { Err(superseded()) } else { Ok(()) }
     }
 
     /// The conversations that a customer signed in to on this inbox, and whether some of theirs could not be read.
@@ -234,10 +235,7 @@ impl SignIns {
             if summary.is_open && summary.subject(inbox) == Some(subject) {
                 return Ok(Choice::Own(anonymous));
             }
-            if summary.is_open
-                && summary.has_owner() == Ok(false)
-                && shared.ingress.logic_version(tenant).await? >= Annotation::SignIn.since()
-            {
+            if summary.is_open && summary.has_owner() == Ok(false) {
                 return Ok(Choice::Anonymous(anonymous));
             }
         }
@@ -257,7 +255,7 @@ impl SignIns {
         let (CustomerGrant { tenant, account, conversation, customer }, ingress) = (grant.clone(), &*shared.ingress);
         let n = self.summary(ingress, tenant, conversation).await?.verified_n;
         let is_logged = n > 0 && verified_customer(&ingress.transcript(tenant, conversation, n - 1, 1).await?).is_some();
-        if is_logged || ingress.logic_version(tenant).await? < Annotation::Verified.since() {
+        if is_logged {
             return Ok(());
         }
         let (body, now_s) = (VerifiedCustomer::web(&inbox.name, subject).body(), (shared.config.clock)());
@@ -299,7 +297,11 @@ pub(crate) async fn check_once(ingress: &dyn Ingress, grant: &CustomerGrant) -> 
         return Ok(());
     }
     let summary = SignIns::default().summary(ingress, grant.tenant, grant.conversation).await;
-    if summary.and_then(|summary| summary.has_owner()).map_err(|error| Problem::port(&error))? { Err(superseded()) } else { Ok(()) }
+    if summary.and_then(|summary| summary.has_owner()).map_err(|error| problem::of_port(&error))? {
+        Err(superseded())
+    } else {
+        Ok(())
+    }
 }
 
 pub(super) fn superseded() -> Problem {

@@ -4,7 +4,6 @@
 
 #![forbid(unsafe_code)]
 
-mod compat;
 #[cfg(test)]
 #[path = "../../cluster/src/golden_check_tests.rs"]
 mod golden_check_tests;
@@ -22,7 +21,6 @@ pub mod internal {
     pub use crate::http::mounted::mount;
     pub use crate::http::removals::{FeatureRecords, attach_feature_records, note_removal, repeat_removals};
     pub use crate::http::workplace::tool_and_form;
-    pub use tidegate_diagnostics::internal::explanation_with_levels;
     pub use tidegate_people::internal::{Identity, Removal, announce};
     pub use tidegate_people::internal::{Lifecycle, enforce_lifecycle, is_file_of_deleted_tenant, lifecycle_of};
     pub use tidegate_people::internal::{Mail, Mailbox, Mailer};

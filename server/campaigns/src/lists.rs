@@ -3,7 +3,7 @@
 use super::accounts::Accounts;
 use super::address::{Channel, check_country, normalise};
 use super::data::{Campaign, unreadable};
-use super::do_not_call::{Scope, Source};
+use super::do_not_call::{ENTRIES_MAX, Scope, Source};
 use super::error::{Error, Result, text};
 use super::export::export;
 use super::import::{Import, Sent, into_campaign, into_do_not_call};
@@ -40,7 +40,8 @@ struct CampaignRows {
     rows: Vec<RowView>,
     /// How many pass the filter, on all pages.
     total: usize,
-    /// The `after` of the next page.
+    /// The `after` of the next page. The API returns it as `next_cursor`.
+    #[schema(ignore)]
     next: Option<u32>,
 }
 
@@ -76,8 +77,6 @@ struct DoNotCallEntry {
     #[schema(value_type = Option<String>)]
     scope: Option<Scope>,
     added_at_ms: Option<u64>,
-    /// The earlier name of `added_at_ms`.
-    added_at: Option<u64>,
 }
 
 pub(super) fn operations() -> Vec<Route<Lists>> {
@@ -233,7 +232,7 @@ impl Lists {
 
 async fn count(lists: Arc<Lists>, request: Request, _: NoBody) -> Result<DoNotCallSize> {
     let list = &lists.store.read(request.tenant).await?.do_not_call;
-    Ok(DoNotCallSize { count: list.len(), limit: list.limit() })
+    Ok(DoNotCallSize { count: list.len(), limit: ENTRIES_MAX })
 }
 
 async fn add(lists: Arc<Lists>, request: Request, body: DoNotCallAddresses) -> Result<Import> {
@@ -253,8 +252,8 @@ async fn import(lists: Arc<Lists>, request: Request, Upload(file): Upload) -> Re
 async fn check(lists: Arc<Lists>, request: Request, body: DoNotCallAddress) -> Result<DoNotCallEntry> {
     let address = lists.address(&request, body)?;
     let (scope, entry) = lists.store.read(request.tenant).await?.do_not_call.scoped_entry(&address)?.unzip();
-    let (source, added_at) = entry.unzip();
-    Ok(DoNotCallEntry { address, listed: source.is_some(), source, scope, added_at_ms: added_at, added_at })
+    let (source, added_at_ms) = entry.unzip();
+    Ok(DoNotCallEntry { address, listed: source.is_some(), source, scope, added_at_ms })
 }
 
 async fn remove(lists: Arc<Lists>, request: Request, body: DoNotCallAddress) -> Result<NoContent> {

@@ -13,6 +13,7 @@ use super::conditions::Etag;
 use super::idempotency::{Answer, Key};
 use super::json::Fields;
 use super::names::{Names, Warning};
+use super::paging::{CURSOR, invalid_cursor};
 use super::request::{Asked, Ready, Sent};
 use super::summaries::{self, Preview};
 use super::tasks::{self, Shown};
@@ -28,7 +29,6 @@ use tidegate_core::{ContactView, ConversationView, OwnerRole, Tenant};
 use tidegate_http::Problem;
 use tidegate_model::ids::{ContactId, ConversationId, SeatId, TenantId};
 use tidegate_model::input::InboundAct;
-use tidegate_model::internal::since;
 use tidegate_model::limits::BODY_BYTES_MAX;
 use tidegate_model::name::QueueName;
 use tidegate_model::output::Item;
@@ -48,7 +48,7 @@ pub(super) const CALL_BACK_MAX_MS: i64 = 1 << 31;
 pub(super) const PAGE_MAX: u64 = 1_000;
 /// Places of the machine's table that one question looks at.
 const PLACES: u32 = 4_096;
-/// Questions for one page: a page may be short, and its `next` goes on.
+/// Questions for one page: a page may be short, and its `next_cursor` goes on.
 const QUESTIONS: u32 = 256;
 
 /// State of an open contact.
@@ -81,9 +81,8 @@ pub(super) struct Contact {
     /// 32 hexadecimal digits.
     conversation: String,
     account: u32,
-    #[serde(serialize_with = "super::vocabulary::contact_state")]
     state: ContactState,
-    /// Its status, assignee and direction, and whether an answer is owed. Absent until every node of a cluster is upgraded.
+    /// Its status, assignee and direction, and whether an answer is owed.
     #[serde(skip_serializing_if = "Option::is_none")]
     assignment: Option<Assignment>,
     /// The queue's name; null with a bot.
@@ -166,8 +165,8 @@ pub(super) struct Conversation {
 pub(super) struct ConversationPage {
     tenant: u32,
     conversations: Vec<Conversation>,
-    /// Pass as `after` to get the next page; null at the end. A short page may still have a next one.
-    next: Option<String>,
+    /// Pass as `cursor` to get the next page; null at the end. A short page may still have a next one.
+    next_cursor: Option<String>,
 }
 
 /// A page of open contacts.
@@ -175,8 +174,8 @@ pub(super) struct ConversationPage {
 pub(super) struct ContactPage {
     tenant: u32,
     contacts: Vec<Contact>,
-    /// Pass as `after` to get the next page; null at the end. A short page may still have a next one.
-    next: Option<String>,
+    /// Pass as `cursor` to get the next page; null at the end. A short page may still have a next one.
+    next_cursor: Option<String>,
 }
 
 /// The conversation in which a contact was started.
@@ -302,7 +301,7 @@ async fn rows(
     let ids: Vec<_> = kept.iter().map(|(view, ..)| view.conversation).collect();
     let names = Names::read_with_skills(api, tenant, ids.clone()).await?;
     let statuses = api.node(tenant).query(tenant, move |machine| {
-        let known = ids.into_iter().filter(|_| machine.version() >= since::OUTCOMES).filter_map(|id| machine.contact_status(id));
+        let known = ids.into_iter().filter_map(|id| machine.contact_status(id));
         known.map(|status| (status.contact(), status)).collect::<HashMap<_, _>>()
     });
     let statuses = statuses.await.map_err(|error| Problem::of_port(&error))?;
@@ -415,20 +414,21 @@ async fn listed(
     default: Filter,
     only_open: bool,
 ) -> Result<(TenantId, Vec<Conversation>, Option<String>), Problem> {
-    let known = ["state", "status", "queue", "agent", "customer", customers::FORM, "reference", "after", "max", summaries::SINCE];
+    let known =
+        ["state", "status", "queue", "agent", "customer", customers::FORM, "reference", "cursor", "limit", summaries::SINCE];
     let (tenant, query) = asked.read_at(tenant, &known)?;
     let (api, mut summarised) = (&asked.api, Vec::new());
     let changed_since = summaries::since(&query)?.filter(|_| api.shows_attributes(&asked.headers));
     let filter = Filter::read(query.value("state"), default, only_open)?;
     let status = query.choice("status", &STATUSES.map(|status| (status, status)))?;
-    let max = query.integer("max", 1..=PAGE_MAX, 100)? as usize;
-    let mut from = match query.value("after") {
+    let max = query.integer("limit", 1..=PAGE_MAX, 100)? as usize;
+    let mut from = match query.value(CURSOR) {
         None => 0,
         Some(text) => {
             let digits =
                 text.strip_prefix('c').filter(|d| (1..=8).contains(&d.len()) && !d.bytes().any(|b| b.is_ascii_uppercase()));
             let place = digits.filter(|d| !d.starts_with('+')).and_then(|digits| u32::from_str_radix(digits, 16).ok());
-            place.ok_or_else(|| Problem::parameter("after", "expected the `next` value of the previous page"))?
+            place.ok_or_else(|| invalid_cursor(CURSOR))?
         }
     };
     let (queue, reference) = (query.text("queue")?.as_deref().map(QueueName::of), query.text("reference")?);
@@ -498,14 +498,14 @@ async fn contacts_of(api: &Api, tenant: TenantId, agent: SeatId) -> Result<Vec<C
 
 /// GET conversations.
 pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Json<ConversationPage>, Problem> {
-    let (tenant, conversations, next) = listed(&asked, &tenant, Filter::All, false).await?;
-    Ok(Json(ConversationPage { tenant: tenant.0, conversations, next }))
+    let (tenant, conversations, next_cursor) = listed(&asked, &tenant, Filter::All, false).await?;
+    Ok(Json(ConversationPage { tenant: tenant.0, conversations, next_cursor }))
 }
 
 /// GET the open contacts.
 pub(super) async fn contacts(Path(tenant): Path<String>, asked: Asked) -> Result<Json<ContactPage>, Problem> {
-    let (tenant, rows, next) = listed(&asked, &tenant, Filter::Open, true).await?;
-    Ok(Json(ContactPage { tenant: tenant.0, contacts: rows.into_iter().filter_map(|row| row.contact).collect(), next }))
+    let (tenant, rows, next_cursor) = listed(&asked, &tenant, Filter::Open, true).await?;
+    Ok(Json(ContactPage { tenant: tenant.0, contacts: rows.into_iter().filter_map(|row| row.contact).collect(), next_cursor }))
 }
 
 /// The conversation of an open contact. O(1).

@@ -26,7 +26,6 @@ use tidegate_feature::internal::RecordLock;
 use tidegate_http::Problem;
 use tidegate_model::ids::{AccountId, SeatId, TenantId};
 use tidegate_model::input::{Admin, Input};
-use tidegate_model::internal::since;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::name::{Level, QueueName};
 use tidegate_model::output::{Outcome, Presence, Refusal};
@@ -103,10 +102,6 @@ pub(super) async fn remove_account(Path(path): Path<(String, String)>, asked: As
     if api.is_configured_account(tenant, account) {
         return Err(Problem::of("account-in-use", "the configuration file or a resource of the tenant has this account"));
     }
-    if node.query(tenant, |machine| machine.version()).await.map_err(port)? < since::ACCOUNT_REMOVAL {
-        let detail = format!("removing accounts needs routing logic version {}; upgrade every node", since::ACCOUNT_REMOVAL);
-        return Err(Problem::of("contradictory", detail));
-    }
     match node.submit(tenant, &Input::Admin(Admin::Account { account, profile: ACCOUNT_REMOVAL })).await.map_err(port)? {
         Outcome::Refused(Refusal::Unfit) => {
             Err(Problem::of("account-in-use", "the account has an open contact or an unsent reply"))
@@ -162,11 +157,7 @@ async fn write_agent(
     admin(api, tenant, Admin::Agent { seat, profile: &payload::agent(profile) }).await?;
     match disabled {
         Some(true) if !exists => change(AccessChange::Disable).await?,
-        // Before version 7 nobody is disabled.
-        Some(false) => match change(AccessChange::Enable).await {
-            Ok(()) | Err(super::AccessError::OldVersion) => {}
-            Err(error) => return Err(error.into()),
-        },
+        Some(false) => change(AccessChange::Enable).await?,
         _ => {}
     }
     if let Some(attributes) = attributes {
@@ -241,7 +232,7 @@ pub(super) struct Agent {
     /// The agent's seat, as a decimal string.
     seat: String,
     name: String,
-    /// Level by skill, 1 to 10. A skill whose name an older release did not keep is shown as `#` and hexadecimal digits, and can
+    /// Level by skill, 1 to 10. A skill whose name is not stored is shown as `#` and hexadecimal digits, and can
     /// be written back in that form.
     skills: BTreeMap<String, u8>,
     units: u16,
@@ -267,8 +258,8 @@ pub(super) struct AgentPage {
     /// Total number of agents, whatever the filters.
     of: usize,
     agents: Vec<Agent>,
-    /// Pass as `after` to get the next page; null at the end.
-    next: Option<String>,
+    /// Pass as `cursor` to get the next page; null at the end.
+    next_cursor: Option<String>,
     /// The lowest seat that no agent has or had, as a decimal string.
     unused_seat: String,
 }
@@ -379,8 +370,8 @@ pub async fn agents(Path(tenant): Path<String>, asked: Asked) -> Result<Json<Age
     });
     let (of, unused, views) = views.await.map_err(|error| Problem::of_port(&error))??;
     let agents = describe(api, tenant, views).await?;
-    let next = agents.get(max - 1).map(|last| last.seat.clone());
-    Ok(Json(AgentPage { tenant: tenant.0, of, agents, next, unused_seat: unused.to_string() }))
+    let next_cursor = agents.get(max - 1).map(|last| last.seat.clone());
+    Ok(Json(AgentPage { tenant: tenant.0, of, agents, next_cursor, unused_seat: unused.to_string() }))
 }
 
 /// GET one agent.

@@ -3,7 +3,7 @@
 //! A command is the same input that the desk's protocol sends; its id is derived from the Idempotency-Key, and the tenant machine
 //! keeps the outcomes of a seat's last sixteen commands, over restarts too. What a seat is offered is read here or heard from
 //! the event stream. A seat driven over HTTP has no connection that could be cut, so it has no lease, and stays signed in
-//! over restarts. Before version 10 of the routing logic, it has one lease after a restart in which to sign in again.
+//! over restarts.
 
 use super::Api;
 use super::agents::{Filter, PARAMETERS};
@@ -16,7 +16,7 @@ use super::json::Fields;
 use super::names::Names;
 use super::request::{Asked, Sent};
 use super::shape;
-use super::tasks::{TIME_BYTES_MAX, read_time};
+use super::tasks::read_time;
 use axum::Json;
 use axum::extract::Path;
 use axum::http::StatusCode;
@@ -26,7 +26,6 @@ use tidegate_http::Problem;
 use tidegate_model::Timestamp;
 use tidegate_model::ids::{ClaimId, ContactId, OfferId, SeatId, TenantId};
 use tidegate_model::input::{Closing, SeatAct, SeatInput, TransferTo};
-use tidegate_model::internal::since;
 use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX};
 use tidegate_model::name::{ClassName, QueueName, ReasonName};
 use tidegate_model::output::{HandOverReason, Outcome, Parked, Presence, Refusal, Role};
@@ -82,8 +81,8 @@ pub(super) struct SeatPage {
     /// Total number of seats, whatever the filters.
     of: usize,
     seats: Vec<SeatRow>,
-    /// Pass as `after` to get the next page; null at the end.
-    next: Option<String>,
+    /// Pass as `cursor` to get the next page; null at the end.
+    next_cursor: Option<String>,
 }
 
 /// An open offer. Times are log time in milliseconds since the Unix epoch.
@@ -179,7 +178,7 @@ pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Jso
     let page = api.node(tenant).query(tenant, move |machine| filter.page(machine));
     let (of, page) = page.await.map_err(|error| Problem::of_port(&error))??;
     let live = api.node(tenant).live();
-    let next = if page.len() == max { page.last().map(|(view, _)| view.seat.0.to_string()) } else { None };
+    let next_cursor = if page.len() == max { page.last().map(|(view, _)| view.seat.0.to_string()) } else { None };
     let rows = page.into_iter().map(|(view, agent)| SeatRow {
         seat: view.seat.0.to_string(),
         name: agent.name,
@@ -189,7 +188,7 @@ pub(super) async fn list(Path(tenant): Path<String>, asked: Asked) -> Result<Jso
         units: view.units,
         desk_here: live.has_desk(tenant, view.seat),
     });
-    Ok(Json(SeatPage { tenant: tenant.0, of, seats: rows.collect(), next }))
+    Ok(Json(SeatPage { tenant: tenant.0, of, seats: rows.collect(), next_cursor }))
 }
 
 /// GET one seat with its offers and claims.
@@ -408,9 +407,7 @@ fn read(fields: &Fields, clock: (Timestamp, i64)) -> Result<Act, Problem> {
             }
         }
         Word::TimeOut => SeatAct::TimeOut { claim: claim()? },
-        Word::Snooze => {
-            SeatAct::Snooze { claim: claim()?, until: read_time(fields, ("for_ms", SNOOZE_MS), ["until", "until_ms"], clock)? }
-        }
+        Word::Snooze => SeatAct::Snooze { claim: claim()?, until: read_time(fields, ("for_ms", SNOOZE_MS), "until_ms", clock)? },
         Word::Take => SeatAct::Take { conversation: conversation()?, contact: ContactId(fields.id("contact")?) },
         Word::Close => {
             let reason = fields.word("reason", &CLOSE_REASONS.map(|text| (text, ReasonName::of(text))), None)?;
@@ -485,12 +482,7 @@ pub(super) fn command_shape() -> RefOr<Schema> {
         act(&["leaves_at"], vec![("at_ms", true, shape::integer(0, TIME_MAX_MS.unsigned_abs()))]),
         act(
             &["snooze"],
-            vec![
-                ("claim", true, id()),
-                ("for_ms", false, snooze_ms),
-                ("until", false, shape::line(1, TIME_BYTES_MAX)),
-                ("until_ms", false, shape::integer(0, shape::TIME_MS_MAX)),
-            ],
+            vec![("claim", true, id()), ("for_ms", false, snooze_ms), ("until_ms", false, shape::integer(0, shape::TIME_MS_MAX))],
         ),
         act(&["take"], vec![("conversation", true, shape::path_parameter("conversation").0), ("contact", true, id())]),
         act(&["close"], vec![("claim", true, id()), ("reason", true, shape::words(&CLOSE_REASONS))]),
@@ -498,17 +490,9 @@ pub(super) fn command_shape() -> RefOr<Schema> {
     ])
 }
 
-/// Refuses an act that older nodes could not read in the log, and an agent's `take` of a conversation that is not theirs.
+/// Refuses an agent's `take` of a conversation that is not theirs.
 async fn check_assignment(api: &Api, tenant: TenantId, input: SeatInput<'_>, is_supervisor: bool) -> Result<(), Problem> {
     let (node, port) = (api.node(tenant), |error| Problem::of_port(&error));
-    let needed = match input.act {
-        SeatAct::Snooze { .. } | SeatAct::Take { .. } | SeatAct::Close { .. } | SeatAct::Away { .. } => since::ASYNC_QUEUES,
-        SeatAct::HandOverAs { .. } => since::AI_STEPS,
-        _ => 0,
-    };
-    if needed > 0 && node.logic_version(tenant).await.map_err(port)? < needed {
-        return Err(Problem::of("contradictory", "this command needs every node of the cluster to be upgraded"));
-    }
     if let SeatAct::Take { conversation, .. } = input.act
         && !is_supervisor
         && !node.is_assignee(tenant, input.seat, conversation).await.map_err(port)?
@@ -520,12 +504,6 @@ async fn check_assignment(api: &Api, tenant: TenantId, input: SeatInput<'_>, is_
         ));
     }
     Ok(())
-}
-
-/// The sign-in that every node of the cluster can read.
-async fn sign_in(api: &Api, tenant: TenantId) -> Result<SeatAct<'static>, Problem> {
-    let version = api.node(tenant).logic_version(tenant).await.map_err(|error| Problem::of_port(&error))?;
-    Ok(if version < since::DESKLESS_AGENTS { SeatAct::SignIn } else { SeatAct::SignInWithoutDesk })
 }
 
 /// POST a command of a seat.
@@ -543,7 +521,7 @@ pub(super) async fn command(Path((tenant, seat)): Path<(String, String)>, sent: 
             Act::Plain(SeatAct::Assign { .. } | SeatAct::Join { .. }) if !is_supervisor => {
                 return Err(checks::forbidden("assign and join need the permission act_at_any_seat"));
             }
-            Act::Plain(SeatAct::SignIn) => sign_in(&ready.api, tenant).await?,
+            Act::Plain(SeatAct::SignIn) => SeatAct::SignInWithoutDesk,
             Act::Plain(act) => *act,
             Act::Explained(act, text) => super::names::keep_reason(&ready.api, tenant, text).await.map(|()| *act)?,
             Act::Send { claim, text } => SeatAct::Send { claim: *claim, body: text.as_bytes() },
@@ -567,7 +545,7 @@ pub(super) async fn command(Path((tenant, seat)): Path<(String, String)>, sent: 
                 return Err(super::tokens::disabled());
             }
             Outcome::Refused(Refusal::Malformed) if matches!(act, SeatAct::Snooze { .. }) => {
-                return Err(Problem::field("/until", "expected a time in the future, at most a year from now"));
+                return Err(Problem::field("/until_ms", "expected a time in the future, at most a year from now"));
             }
             Outcome::Done { contact, n } => ((!contact.is_none()).then(|| contact.0.to_string()), (n != 0).then_some(n)),
             Outcome::Duplicate { n } => (None, (n != 0).then_some(n)),

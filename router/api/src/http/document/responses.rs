@@ -19,7 +19,6 @@ fn token_fields() -> Record {
     record()
         .texts("id name role seat?")
         .integers("tenant? created_ms expires_ms last_used_ms? revoked_ms? rotating_until_ms?")
-        .optional("vocabulary", any_text())
         .optional("created_by", any_text())
 }
 
@@ -34,10 +33,6 @@ pub fn token_with_secret() -> Content {
 
 pub fn tokens() -> Content {
     json(record().with("tokens", array(token_fields().named("ApiToken"))).named("ApiTokenList"))
-}
-
-pub fn vocabulary() -> Content {
-    json(record().texts("vocabulary").named("TokenVocabulary"))
 }
 
 pub fn seat_token() -> Content {
@@ -87,7 +82,7 @@ pub fn webhook_with_secret() -> Content {
 }
 
 pub fn webhooks() -> Content {
-    json(record().with("webhooks", array(webhook_fields().named("Webhook"))).texts("next?").named("WebhookList"))
+    json(record().with("webhooks", array(webhook_fields().named("Webhook"))).named("WebhookList"))
 }
 
 pub fn ping() -> Content {
@@ -97,5 +92,5 @@ pub fn ping() -> Content {
 pub fn dead_letters() -> Content {
     let event = RefOr::Ref(Ref::from_schema_name("Event"));
     let letter = record().texts("id failure").integers("attempts first_ms last_ms").with("event", event);
-    json(record().with("dead_letters", array(letter.named("DeadLetter"))).texts("next?").named("DeadLetterPage"))
+    json(record().with("dead_letters", array(letter.named("DeadLetter"))).named("DeadLetterPage"))
 }

@@ -21,7 +21,7 @@ use serde::Serialize;
 use tidegate_cluster::Desks;
 use tidegate_history::Search;
 use tidegate_http::Problem;
-use tidegate_model::annotation::{self, ANNOTATIONS_SINCE, Annotation};
+use tidegate_model::annotation::{self, Annotation};
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::output::{Outcome, Presence};
@@ -115,9 +115,7 @@ pub(super) fn operations() -> Vec<Op> {
             .query("q", shape::any_text(), "Words and numbers that all occur in a contact.")
             .query("conversation", shape::path_parameter("conversation").0, "A conversation that the agent serves.")
             .query("scope", shape::words(&["own", "team"]), "`team` adds all contacts of the agent's queues with `team_access`.")
-            .query("after", shape::pattern(shape::decimal(u64::MAX)), "`next` of the previous page.")
-            .query("max", shape::integer(1, CONTACTS_PAGE), "Contacts on a page; the default is 20.")
-            .paged()
+            .pages(CONTACTS_PAGE, CONTACTS_PAGE)
             .answers::<HistoryPage>(200, "Up to 20 contacts with their transcripts, newest first.")
             .problems(&["history-unavailable", "audit-failed"]),
     ];
@@ -244,9 +242,6 @@ async fn tag(Path(conversation): Path<String>, desk: Desk, headers: HeaderMap, b
     };
     let ((conversation, account), node) = (desk.served(&conversation).await?, desk.api.node(desk.tenant));
     let account = account.ok_or_else(|| Problem::of("foreign-conversation", "the conversation has closed"))?;
-    if node.logic_version(desk.tenant).await.map_err(port)? < ANNOTATIONS_SINCE {
-        return Err(Problem::of("contradictory", "tags need every node of the cluster to be upgraded"));
-    }
     let mut random = [0; 16];
     getrandom::fill(&mut random).map_err(|_| Problem::internal("the system's random number generator failed"))?;
     let (event, act) =
@@ -259,12 +254,12 @@ async fn tag(Path(conversation): Path<String>, desk: Desk, headers: HeaderMap, b
 }
 
 async fn contacts(desk: Desk) -> Result<Json<HistoryPage>, Problem> {
-    let (query, mut wanted) = (desk.query(&["q", "conversation", "scope", "after", "max"])?, Search::default());
+    let (query, mut wanted) = (desk.query(&["q", "conversation", "scope", "cursor", "limit"])?, Search::default());
     let is_for_team = query.choice("scope", &[("own", false), ("team", true)])?.unwrap_or(false);
     wanted.text = query.text("q")?.filter(|text| !text.trim().is_empty());
     wanted.with_items = true;
-    wanted.max = query.integer("max", 1..=CONTACTS_PAGE, CONTACTS_PAGE)? as usize;
-    wanted.ids = Some(query.after()?).filter(|after| *after > 0).map(|after| 0..after);
+    wanted.max = query.integer("limit", 1..=CONTACTS_PAGE, CONTACTS_PAGE)? as usize;
+    wanted.ids = Some(query.cursor()?).filter(|after| *after > 0).map(|after| 0..after);
     match query.value("conversation") {
         Some(text) => {
             let conversation = desk.served(text).await?.0;
