@@ -3,6 +3,8 @@
 use std::path::Path;
 use std::process::Command;
 use std::{env, fs};
+// Only its features matter; see Cargo.toml.
+use syn as _;
 
 const COMMIT_DIGITS: usize = 8;
 
