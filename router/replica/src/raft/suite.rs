@@ -3,33 +3,36 @@
 //! Its state machine applies entries that stand in no log, and its snapshots are made on demand: the owner here says that it has one of
 //! whatever was applied last.
 
-use super::machine::Machine;
+use super::machine::{Builder, Machine, Named};
 use super::replica::Hands;
 use super::storage::Storage;
-use super::types::Types;
+use super::types::{self, RaftMembers, Types};
 use crate::config::{Config, Limits};
 use crate::feed::Index;
 use crate::group::{Board, Core};
-use crate::log::entry::{Member, place};
+use crate::log::Store;
+use crate::log::entry::{Member, Reign};
 use crate::log::store::Fresh;
-use crate::log::{Shard, Store};
 use crate::propose::Desk;
 use crate::snapshot::{Snapshot, SnapshotSink, Snapshots};
 use crate::{Runtime, Tokio};
-use openraft::StorageError;
+use futures_util::Stream;
+use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::testing::log::{StoreBuilder, Suite};
+use openraft::{LogId, SnapshotMeta, StorageError, StoredMembership};
 use std::io;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Weak};
 use tidegate_journal::{FaultyDisk, Options};
 use tidegate_model::{CellId, NodeId};
 
-struct OfWhateverWasApplied(Weak<Shard>);
+#[derive(Default)]
+struct OfWhateverWasApplied(AtomicU64);
 
 impl Snapshots for OfWhateverWasApplied {
     fn newest(&self) -> io::Result<Option<Snapshot>> {
-        let committed = self.0.upgrade().map_or(0, |shard| place(shard.state().committed.as_ref()));
-        Ok((committed > 0).then_some(Snapshot { index: Index(committed), bytes: 0 }))
+        let applied = self.0.load(Ordering::Relaxed);
+        Ok((applied > 0).then_some(Snapshot { index: Index(applied), bytes: 0 }))
     }
 
     fn unneeded(&self) -> Index {
@@ -45,23 +48,71 @@ impl Snapshots for OfWhateverWasApplied {
     }
 }
 
+/// Our state machine, whose owner follows it at once.
+struct Followed {
+    machine: Machine<Tokio>,
+    owner: Arc<OfWhateverWasApplied>,
+}
+
+impl Followed {
+    async fn follow(&mut self) -> io::Result<()> {
+        let (applied, _) = self.machine.applied_state().await?;
+        self.owner.0.store(applied.map_or(0, |applied| types::stamp(&applied).index), Ordering::Relaxed);
+        Ok(())
+    }
+}
+
+impl RaftStateMachine<Types<Tokio>> for Followed {
+    type SnapshotData = Named;
+    type SnapshotBuilder = Builder<Tokio>;
+
+    async fn applied_state(&mut self) -> io::Result<(Option<LogId<Reign>>, StoredMembership<Reign, RaftMembers>)> {
+        self.machine.applied_state().await
+    }
+
+    async fn apply<S>(&mut self, entries: S) -> io::Result<()>
+    where
+        S: Stream<Item = io::Result<EntryResponder<Types<Tokio>>>> + Unpin + Send,
+    {
+        self.machine.apply(entries).await?;
+        self.follow().await
+    }
+
+    async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Builder<Tokio>> {
+        self.machine.try_create_snapshot_builder(force).await
+    }
+
+    async fn get_snapshot_builder(&mut self) -> Builder<Tokio> {
+        self.machine.get_snapshot_builder().await
+    }
+
+    async fn install_snapshot(&mut self, meta: &SnapshotMeta<Reign, RaftMembers>, data: Named) -> io::Result<()> {
+        self.machine.install_snapshot(meta, data).await?;
+        self.follow().await
+    }
+
+    async fn get_current_snapshot(&mut self) -> io::Result<Option<openraft::Snapshot<Reign, RaftMembers, Named>>> {
+        self.machine.get_current_snapshot().await
+    }
+}
+
 struct Build {
     /// Bytes of entries held in memory: 0 has everything read back from the disk.
     recent_bytes: usize,
     seeds: AtomicU64,
 }
 
-impl StoreBuilder<Types<Tokio>, Storage<Tokio>, Machine<Tokio>> for Build {
-    async fn build(&self) -> Result<((), Storage<Tokio>, Machine<Tokio>), StorageError<Types<Tokio>>> {
+impl StoreBuilder<Types<Tokio>, Storage<Tokio>, Followed> for Build {
+    async fn build(&self) -> Result<((), Storage<Tokio>, Followed), StorageError<Types<Tokio>>> {
         let seed = self.seeds.fetch_add(1, Ordering::Relaxed);
         let mut config = Config::new(NodeId(7), seed);
         config.journal = Options { segment_bytes: 64 << 10, max_payload_bytes: 4 << 10, ..config.journal };
         config.limits = Limits { recent_bytes: self.recent_bytes, ..Limits::default() };
         let Fresh { store, mut pen, .. } = Store::open(FaultyDisk::new(seed), &config).expect("an empty disk opens");
         let shard = store.create(CellId(1));
-        let snapshots = Arc::new(OfWhateverWasApplied(Arc::downgrade(&shard)));
+        let owner = Arc::new(OfWhateverWasApplied::default());
         let board = Board::new(crate::raft::replica::unknown());
-        let core = Core { shard: Arc::clone(&shard), desk: Desk::new(config.limits, 4 << 10), board, snapshots };
+        let core = Core { shard: Arc::clone(&shard), desk: Desk::new(config.limits, 4 << 10), board, snapshots: owner.clone() };
         Tokio::spawn(async move {
             loop {
                 let seen = store.queue.news.seen();
@@ -73,7 +124,8 @@ impl StoreBuilder<Types<Tokio>, Storage<Tokio>, Machine<Tokio>> for Build {
             }
         });
         let storage = Storage::new(shard, Hands::Inline, 1 << 20);
-        Ok(((), storage, Machine::new(Arc::new(core), Hands::Inline, Member::from(7), Arc::default())))
+        let machine = Machine::new(Arc::new(core), Hands::Inline, Member::from(7), Arc::default());
+        Ok(((), storage, Followed { machine, owner }))
     }
 }
 
