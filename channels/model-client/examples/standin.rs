@@ -1,4 +1,4 @@
-//! The stand-in as a process: `cargo run -p tidegate-model-client --features standin --example standin -- 127.0.0.1:8099`.
+//! The stand-in as a process: `cargo run -p tidegate-model-client --example standin -- 127.0.0.1:8099`.
 //!
 //! Point a provider's address to what it prints; the model's name says what happens (`Play::named`).
 

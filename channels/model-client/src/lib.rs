@@ -8,7 +8,7 @@
 //! | [`client`] | the rim: HTTP, time-outs by phase, another provider for a late one, retries |
 //! | [`talk`] | an answer with tools, in at most so many rounds: labelled words, a person, or silence |
 //! | [`assist`] | drafts with their sources, and summaries, for agents |
-//! | `standin` | a server that plays dialects and failures (feature `standin`) |
+//! | [`standin`] | a mock server that plays dialects and failures, to try a configuration without a model |
 //!
 //! ```
 //! use tidegate_model_client::{client::*, prompt::*, standin::Standin, talk::*, tools::*};
@@ -41,7 +41,6 @@ mod compose;
 pub mod gate;
 pub mod prompt;
 pub mod schema;
-#[cfg(feature = "standin")]
 pub mod standin;
 pub mod talk;
 pub mod tools;

@@ -158,7 +158,6 @@ impl Client {
     ///
     /// # Errors
     /// As [`Client::new`].
-    #[cfg(feature = "standin")]
     pub fn in_memory(setup: Setup, standin: &crate::standin::Standin) -> Result<Self, SetupError> {
         Self::over(setup, standin.client())
     }
