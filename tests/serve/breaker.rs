@@ -19,8 +19,8 @@ use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Requirement
 use tidegate_model::port::{BoxFuture, Ingress, TranscriptItem};
 use tidegate_model::record::Exit;
 use tidegate_model::{AccountId, ConversationId, CustomerId, EventId, Level, Millis, QueueName, SeatId, Seq, TenantId};
+use tidegate_router::actors::LiveConfig;
 use tidegate_router::cell::CellConfig;
-use tidegate_router::live::LiveConfig;
 use tidegate_router::node::{Node, NodeConfig, NodeHandle, PolicyText, TenantConfig};
 use tidegate_sim::twin::{Keep, Witness, journal};
 use tokio::sync::{oneshot, watch};

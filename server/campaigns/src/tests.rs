@@ -6,7 +6,6 @@ use super::error::ErrorKind;
 use super::removal::expire;
 use super::row::{Outcome, Row, Status};
 use super::settings::Settings;
-use std::sync::Arc;
 use tidegate_model::{Millis, Timestamp};
 
 const DAY: u64 = 86_400_000;

@@ -18,7 +18,6 @@ use std::time::Duration;
 use tidegate_answers::signals::{self, Signals};
 use tidegate_channels::internal::verified_customer;
 use tidegate_core::tenant::OwnerRole;
-use tidegate_model::annotation::Annotation;
 use tidegate_model::output::Item;
 use tidegate_model::port::{Ingress as _, PortError, TranscriptItem};
 use tidegate_model::{AccountId, ContactId, ConversationId, Millis, SeatId, TenantId};

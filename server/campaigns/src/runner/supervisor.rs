@@ -4,7 +4,7 @@ use super::dialler::Dialler;
 use super::follow_ups;
 use super::metrics::Metrics;
 use super::status::{Idle, Live, Reason};
-use super::tenant::{Parts, Process, Tenant, busy, number};
+use super::tenant::{Parts, Process, Tenant, number};
 use crate::address::Channel;
 use crate::data::{Campaign, Data, State};
 use crate::error::{Error, Language, Result, text};

@@ -6,7 +6,7 @@ use crate::accounts::Accounts;
 use crate::data::{Campaign, Data, State};
 use crate::error::{Error, Result, text};
 use crate::leader::Calls;
-use crate::store::{FAMILY, Store};
+use crate::store::Store;
 use parking_lot::Mutex;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;

@@ -9,14 +9,15 @@ use std::time::Duration;
 use tidegate_ai::explain::{Contact, Has, LOOK_BACK, asked};
 use tidegate_channels::NameTable;
 use tidegate_core::Tenant;
+use tidegate_core::policy::WholePolicy;
 use tidegate_core::tenant::{ConversationView, OwnerRole};
 use tidegate_model::input::InboundAct;
 use tidegate_model::output::Item;
-use tidegate_model::policy::{Closed, Policy};
+use tidegate_model::policy::Closed;
 use tidegate_model::port::{Ingress as _, PortError, TranscriptItem};
 use tidegate_model::{AccountId, ConversationId, TenantId};
+use tidegate_router::actors::OutboxKey;
 use tidegate_router::behaviour::{Behaviour, Step, StepError};
-use tidegate_router::live::OutboxKey;
 use tidegate_router::node::NodeHandle;
 use tidegate_services::internal::{Context, LiveForms, Senders};
 
@@ -42,7 +43,7 @@ pub(super) struct Services {
 pub(super) struct PolicyFacts {
     hash: Option<[u8; 32]>,
     /// The policy, if it lets contacts wait while a queue is closed.
-    pub waits_while_closed: Option<Policy>,
+    pub waits_while_closed: Option<WholePolicy>,
     pub has_peak_offers: bool,
     pub has_surveys: bool,
 }
@@ -117,12 +118,13 @@ impl Services {
             return Ok(Arc::clone(known));
         }
         let read = move |machine: &Tenant| {
-            let waits = |policy: &&Policy| policy.queues.iter().any(|queue| queue.hours.is_some() && queue.closed == Closed::Wait);
+            let waits =
+                |policy: &&WholePolicy| policy.queues.iter().any(|queue| queue.hours.is_some() && queue.closed == Closed::Wait);
             PolicyFacts {
                 hash,
-                waits_while_closed: machine.base_policy().filter(waits).cloned(),
+                waits_while_closed: machine.policy().filter(waits).cloned(),
                 has_peak_offers: machine.peak_plans().iter().flat_map(|plan| &plan.rules).any(|rule| !rule.action.diverts()),
-                has_surveys: machine.base_policy().is_some_and(|policy| !policy.surveys.is_empty()),
+                has_surveys: machine.policy().is_some_and(|policy| !policy.surveys.is_empty()),
             }
         };
         let facts = Arc::new(self.node.query(tenant, read).await?);

@@ -12,8 +12,8 @@ use tidegate_model::output::{Effect, Item};
 use tidegate_model::record::Exit;
 use tidegate_model::survey::Questions;
 use tidegate_model::{ContactId, ConversationId, QueueName};
+use tidegate_router::actors::OutboxKey;
 use tidegate_router::behaviour::{Step, StepError};
-use tidegate_router::live::OutboxKey;
 
 /// Seconds to wait before each look. The agent's last replies go first; the outbox keeps one for a minute at most.
 const LOOKS_AFTER_S: [u64; 6] = [0, 1, 2, 4, 20, 40];
@@ -66,7 +66,7 @@ pub(super) async fn on_ended(services: &Arc<Services>, step: &Step, exit: Exit) 
 fn questions(machine: &Tenant, record: &Served) -> Option<Questions> {
     // Only customers who asked for an agent are asked how it went.
     let ended = ended_contact(machine, record.conversation).filter(|ended| ended.was_requested)?;
-    let rules = &machine.base_policy()?.surveys;
+    let rules = &machine.policy()?.surveys;
     let rule = rules.iter().find(|rule| rule.queue.as_deref().is_none_or(|queue| QueueName::of(queue) == ended.queue))?;
     // The same sample as the deciding code takes for web chat.
     (tidegate_model::name::mix(record.contact.0) % 100 < u64::from(rule.percent)).then_some(rule.questions)
