@@ -8,15 +8,14 @@ use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use std::path::Path;
-use tidegate_plan::internal::WholeOutcome;
-use tidegate_report::internal::{read_whole_simulation, simulation_page};
-use tidegate_report::{Language, ReadSimulation, is_page};
-use tidegate_sim::scenario::WholeScenario;
+use tidegate_report::{Language, ReadSimulation, SimulationPage, is_page, read_simulation};
+use tidegate_sim::run::Outcome;
+use tidegate_sim::scenario::Scenario;
 
 /// A result that was read, and the page that it stood in, if any.
 pub struct Known {
     /// The result.
-    pub outcome: WholeOutcome,
+    pub outcome: Outcome,
     page: Option<(ReadSimulation, String)>,
 }
 
@@ -30,25 +29,25 @@ pub fn read(path: &Path) -> Result<Known, Failure> {
     };
     let text = std::fs::read_to_string(path).map_err(|error| bad(error.into()))?;
     if !is_page(&text) {
-        return Ok(Known { outcome: WholeOutcome::read(&text).map_err(|error| bad(error.into()))?, page: None });
+        return Ok(Known { outcome: Outcome::read(&text).map_err(|error| bad(error.into()))?, page: None });
     }
-    let (read, outcome) = read_whole_simulation(&text).map_err(|error| bad(error.into()))?;
-    Ok(Known { outcome, page: Some((read, text)) })
+    let read = read_simulation(&text).map_err(|error| bad(error.into()))?;
+    Ok(Known { outcome: read.outcome.clone(), page: Some((read, text)) })
 }
 
 impl Known {
     /// Compares with what the same scenario gives now: the digest, and of a page every byte.
-    pub fn verify(&self, whole: &WholeOutcome, scenario: &WholeScenario) -> Result<(), Failure> {
-        let (known, played) = (&self.outcome.base, &whole.base);
+    pub fn verify(&self, played: &Outcome, scenario: &Scenario) -> Result<(), Failure> {
+        let known = &self.outcome;
         if known.digest != played.digest {
             return Err(Failure::check(format!("digest {} does not match the report's {}", played.digest, known.digest)));
         }
-        if self.outcome.campaign_runs.replications != whole.campaign_runs.replications {
+        if known.campaign_runs.replications != played.campaign_runs.replications {
             return Err(Failure::check("the campaigns' results do not match the report's"));
         }
         eprintln!("verified: {} replications reproduce digest {}", played.replications.len(), played.digest);
         let Some((read, text)) = &self.page else { return Ok(()) };
-        let again = simulation_page(whole, scenario, &read.file, read.language);
+        let again = SimulationPage { outcome: played, scenario, file: &read.file, language: read.language }.to_html();
         if again == *text {
             eprintln!("verified: the report matches them byte for byte");
         } else if read.version == tidegate_report::page::PAGE_VERSION {
@@ -82,9 +81,9 @@ pub fn language(lang: Lang) -> Language {
 }
 
 /// Writes the page of a simulation's result.
-pub fn write_page(page: &Path, outcome: &WholeOutcome, scenario: &WholeScenario, file: &Path, lang: Lang) -> Result<(), Failure> {
+pub fn write_page(page: &Path, outcome: &Outcome, scenario: &Scenario, file: &Path, lang: Lang) -> Result<(), Failure> {
     let name = file.file_name().unwrap_or(file.as_os_str()).to_string_lossy();
-    put(page, &simulation_page(outcome, scenario, &name, language(lang)))
+    put(page, &SimulationPage { outcome, scenario, file: &name, language: language(lang) }.to_html())
 }
 
 /// Writes a page, whole or not at all.

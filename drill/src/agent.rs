@@ -124,7 +124,7 @@ impl Agent {
 
     /// How many times longer a contact's work takes beside the others.
     fn slow_down(&self, claim: &Claim) -> f64 {
-        let scenario = self.run.script.base();
+        let scenario = self.run.script.scenario();
         let channel = claim.brief.and_then(|brief| scenario.demand.get(brief.demand)?.channel.as_ref());
         let curve = scenario.channel.iter().find(|one| Some(&one.name) == channel).map_or(&[][..], |one| &one.slow_down);
         let active = self.claims.values().filter(|claim| claim.wrap_up.is_none()).count();

@@ -160,7 +160,7 @@ impl Target {
         }
         let accounts = self.expect("GET", "accounts", "", RETRY_MAX).await?;
         for channel in Channel::ALL.into_iter().filter(|channel| script.plays(*channel)) {
-            for (at, demand) in script.base().demand.iter().enumerate() {
+            for (at, demand) in script.scenario().demand.iter().enumerate() {
                 let wanted = self.site.account(channel, at);
                 let is_it = |one: &Value| one["account"] == wanted.account.0 && one["weight"] == demand.weight;
                 if !accounts["accounts"].as_array().is_some_and(|all| all.iter().any(is_it)) {
@@ -187,8 +187,7 @@ impl Target {
             query = format!("?after={next}");
         }
         self.expect("PUT", "policy", &script.policy, RETRY_MAX).await?;
-        let plans: BTreeSet<&str> =
-            script.setup.whole_scenario().peak_periods().iter().map(|period| period.name.as_str()).collect();
+        let plans: BTreeSet<&str> = script.scenario().peak_periods.iter().map(|period| period.name.as_str()).collect();
         for plan in plans {
             self.switch_peak_plan(plan, Duration::ZERO).await?;
         }
@@ -205,7 +204,7 @@ impl Target {
 
     /// Puts an agent on the roster, and returns their desk's token.
     pub(crate) async fn hire(&self, script: &Script, agent: usize) -> Result<String, Error> {
-        let (group, seat) = (&script.base().group[script.shifts[agent].group], agent + 1);
+        let (group, seat) = (&script.scenario().group[script.shifts[agent].group], agent + 1);
         let cost_ms = script.real(group.cost.ms()).as_millis() as u64;
         let profile = json!({ "name": format!("Agent {seat}"), "skills": group.skills, "units": group.units, "cost_ms": cost_ms });
         self.expect("PUT", &format!("agents/{seat}"), &profile.to_string(), RETRY_MAX).await?;

@@ -55,7 +55,7 @@ impl Carriers {
             duplicates: 0,
             reorder: 0,
             tries_apart: BACK_OFF,
-            seed: script.base().seed,
+            seed: script.scenario().seed,
         };
         let (wechat, mut server, mut phone) = (Standin::new(config, system_clock()), JoinSet::new(), None);
         if script.plays(Channel::Wechat) {

@@ -158,7 +158,7 @@ impl Customer {
     /// The script's customer of this number, unless another shard plays them.
     pub fn new(run: &Arc<Run>, number: usize) -> Option<Self> {
         let (script, (after, demand)) = (&run.script, run.script.arrival(number));
-        let mut random = Random(Random(Random(script.base().seed).next_u64() ^ number as u64).next_u64());
+        let mut random = Random(Random(Random(script.scenario().seed).next_u64() ^ number as u64).next_u64());
         let (channel, extra) = (script.options.mix.pick(random.next_u01()), Random(Random(!random.0).next_u64()));
         let mut customer = Self {
             run: Arc::clone(run),
@@ -185,7 +185,7 @@ impl Customer {
     }
 
     pub fn kind(&self) -> &Demand {
-        &self.run.script.base().demand[self.demand]
+        &self.run.script.scenario().demand[self.demand]
     }
 
     /// Whether this visit is one of the rush.
@@ -206,7 +206,7 @@ impl Customer {
     fn draw(&mut self) {
         let Self { run, random, extra, .. } = self;
         let (script, habits) = (&run.script, &run.habits[self.demand]);
-        let demand = &script.base().demand[self.demand];
+        let demand = &script.scenario().demand[self.demand];
         let now_ms = (self.due - run.start()).as_secs_f64() * 1e3 * script.options.speed;
         let factor = |profile: &Option<Profile>| {
             profile.as_ref().map_or(1.0, |own| own.factors[((now_ms / own.grid.ms()) as usize).min(own.factors.len() - 1)])
@@ -275,7 +275,7 @@ impl Customer {
     }
 
     fn comes_back(&mut self, was_served: bool) -> Option<Instant> {
-        let (habits, demand) = (&self.run.habits[self.demand], &self.run.script.base().demand[self.demand]);
+        let (habits, demand) = (&self.run.habits[self.demand], &self.run.script.scenario().demand[self.demand]);
         let share = |again: &Option<Repeat>| again.as_ref().filter(|again| self.visits < again.times_max).map(|again| again.share);
         let (share, after) = match &habits.ai {
             _ if !was_served => share(&demand.redial).zip(habits.redial.as_ref())?,

@@ -5,7 +5,7 @@
 use crate::Error;
 use serde_json::Value;
 use std::collections::BTreeSet;
-use tidegate_sim::scenario::WholeScenario;
+use tidegate_sim::scenario::Scenario;
 
 /// Tables with their keys. A key without a row of its own, such as a distribution or a map of skills, is played whole.
 const PLAYED: [(&str, &str); 17] = [
@@ -35,7 +35,7 @@ const PLAYED: [(&str, &str); 17] = [
 const UNLIMITED_SLOTS: u32 = 1_000_000;
 
 /// Removes what a drill does not play, so that the prediction is of the same traffic. Returns the keys that were set.
-pub(crate) fn keep_played(scenario: &mut WholeScenario) -> Result<BTreeSet<&'static str>, Error> {
+pub(crate) fn keep_played(scenario: &mut Scenario) -> Result<BTreeSet<&'static str>, Error> {
     let invalid = |error: serde_json::Error| Error::Input(error.to_string());
     // Keys at their defaults are not written.
     let (mut file, mut removed) = (serde_json::to_value(&*scenario).map_err(invalid)?, BTreeSet::new());
@@ -43,7 +43,7 @@ pub(crate) fn keep_played(scenario: &mut WholeScenario) -> Result<BTreeSet<&'sta
     if !removed.is_empty() {
         *scenario = serde_json::from_value(file).map_err(invalid)?;
     }
-    for pool in scenario.base_mut().ai.iter_mut().filter(|pool| pool.slots < UNLIMITED_SLOTS) {
+    for pool in scenario.ai.iter_mut().filter(|pool| pool.slots < UNLIMITED_SLOTS) {
         pool.slots = UNLIMITED_SLOTS;
         removed.insert("ai.slots".to_owned());
     }
@@ -79,6 +79,7 @@ fn prune(table: &str, value: &mut Value, removed: &mut BTreeSet<String>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use tidegate_sim::scenario::parse;
 
     /// As the guide lists them.
     const LEFT_OUT: &str = "ai.questions ai.requests_per_minute ai.tokens ai.tokens_per_minute at_end campaign channel.preferred_agents \
@@ -124,7 +125,7 @@ mod tests {
                 "name = 's'\npolicy = 'p'\nlength = '1h'\n{top}\n[[demand]]\nname = 'a'\narrivals = {{ rate = '4.2/min' }}\n\
                  handle = {{ kind = 'exponential', mean = '1min' }}\n{demand}\n[[group]]\nname = 'g'\nstaffing = {{ agents = 2 }}\n{group}"
             );
-            WholeScenario::parse("s", &text).expect("a scenario")
+            parse("s", &text).expect("a scenario")
         };
         let turns = "deadline = '5min'\nturns = 2\nreply_after = { kind = 'constant', value = '1min' }";
         let mut full = scenario("warm_up = '5min'\nat_end = 'stop'", turns, "handle_cv = 0.2");

@@ -9,7 +9,6 @@ mod agent;
 mod api;
 mod browser;
 mod carriers;
-mod compat;
 mod customer;
 mod events;
 mod fields;

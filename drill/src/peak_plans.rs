@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_sim::floor::Setup;
-use tidegate_sim::scenario::{PeakPeriod, WholeScenario};
+use tidegate_sim::scenario::{PeakPeriod, Scenario};
 use tokio::time::sleep_until;
 
 /// At this time the plan is switched on for so long, or off for zero.
@@ -16,16 +16,17 @@ type Switch<'a> = (Duration, &'a str, Duration);
 ///
 /// They accept no offers. They also play their AI agent themselves, so the node cannot send them to one: a pool behind an `ai-first`
 /// rule stays idle, and that rule's plan stays off.
-pub(crate) fn playable(setup: &Setup, not_played: &mut BTreeSet<&'static str>) -> WholeScenario {
-    let mut scenario = setup.whole_scenario().clone();
-    let (base, mut periods) = (setup.whole_scenario().base(), scenario.peak_periods().to_vec());
-    for plan in setup.whole_policy().peak_plans() {
+pub(crate) fn playable(setup: &Setup, not_played: &mut BTreeSet<&'static str>) -> Scenario {
+    let mut scenario = setup.scenario().clone();
+    let given = setup.scenario();
+    let mut periods = given.peak_periods.clone();
+    for plan in setup.policy().peak_plans() {
         let is_diverted = |queue| plan.rules.iter().any(|rule| rule.action.slug() == "ai-first" && rule.queue == queue);
-        let has_pool = |demand| base.ai.iter().any(|pool| pool.containment.contains_key(demand));
-        for demand in base.demand.iter().filter(|demand| is_diverted(demand.queue_name()) && has_pool(&demand.name)) {
+        let has_pool = |demand| given.ai.iter().any(|pool| pool.containment.contains_key(demand));
+        for demand in given.demand.iter().filter(|demand| is_diverted(demand.queue_name()) && has_pool(&demand.name)) {
             not_played.extend(periods.iter().any(|period| period.name == plan.name).then_some("peak_plan"));
             periods.retain(|period| period.name != plan.name);
-            for pool in &mut scenario.base_mut().ai {
+            for pool in &mut scenario.ai {
                 pool.containment.remove(&demand.name);
                 pool.confidence.remove(&demand.name);
                 if pool.confidence.is_empty() {
@@ -39,14 +40,14 @@ pub(crate) fn playable(setup: &Setup, not_played: &mut BTreeSet<&'static str>) -
                 .extend((accepts > 0.0 && plan.rules.iter().any(|rule| !rule.action.diverts())).then_some("peak_plan.accepts"));
         }
     }
-    scenario.set_peak_periods(periods);
+    scenario.peak_periods = periods;
     scenario
 }
 
 /// The script's switches in order. As in the simulator, a period replaces an earlier one of its plan.
 pub(crate) fn switches(script: &Script) -> Vec<Switch<'_>> {
     let mut periods: Vec<&PeakPeriod> =
-        script.setup.whole_scenario().peak_periods().iter().filter(|period| period.from < script.base().length).collect();
+        script.scenario().peak_periods.iter().filter(|period| period.from < script.scenario().length).collect();
     periods.sort_by_key(|period| period.from.whole_ms());
     let mut switches: Vec<Switch<'_>> = Vec::new();
     for period in periods {
@@ -73,6 +74,7 @@ pub(crate) async fn play(run: Arc<Run>) {
 mod tests {
     use super::*;
     use crate::Options;
+    use tidegate_sim::scenario::parse;
 
     fn script(action: &str) -> Script {
         let policy = format!(
@@ -86,8 +88,8 @@ mod tests {
              ai = [{ name = 'bot', slots = 1000000, containment = { sales = 0.5 }, latency = { kind = 'constant', value = '5s' } }]\n\
              channel = [{ name = 'c', preferred_agents = [{ group = 'g', score = 1 }] }]\n\
              peak_plan = [{ name = 'rush', from = '20min', lasts = '20min' }, { name = 'rush', from = '10min', lasts = '45min' }]";
-        let scenario = WholeScenario::parse("s", text).expect("a scenario");
-        Script::from_whole(scenario, &policy, Options::new(1.0, 60.0, "web".parse().expect("a mix"))).expect("a script")
+        let scenario = parse("s", text).expect("a scenario");
+        Script::new(scenario, &policy, Options::new(1.0, 60.0, "web".parse().expect("a mix"))).expect("a script")
     }
 
     #[test]
@@ -102,9 +104,9 @@ mod tests {
     fn what_customers_cannot_play_is_named_and_left_out_of_the_prediction() {
         let offers = script("'callback'");
         assert!(offers.not_played.contains("peak_plan.accepts"));
-        assert!(offers.setup.whole_scenario().peak_periods().iter().all(|period| period.accepts <= 0.0));
+        assert!(offers.setup.scenario().peak_periods.iter().all(|period| period.accepts <= 0.0));
         let ai_first = script("'ai-first', to = 'spare'");
         assert!(ai_first.not_played.contains("peak_plan") && switches(&ai_first).is_empty());
-        assert!(ai_first.base().ai[0].containment.is_empty());
+        assert!(ai_first.scenario().ai[0].containment.is_empty());
     }
 }

@@ -83,7 +83,7 @@ impl Played {
 
     /// The script's scenario with exactly these arrivals.
     fn setup(&self, script: &Script) -> Result<Setup, Error> {
-        let mut scenario = script.base().clone();
+        let mut scenario = script.scenario().clone();
         // A customer who was due in time may be admitted after the end.
         let (last_s, mut times) = (scenario.length.seconds() - 0.001, vec![Vec::new(); scenario.demand.len()]);
         for (number, at) in self.admitted.iter().enumerate() {
@@ -94,7 +94,7 @@ impl Played {
             times.sort_by(|a: &Span, b| a.seconds().total_cmp(&b.seconds()));
             demand.arrivals = Some(Arrivals { recorded: Some(times), ..Arrivals::default() });
         }
-        script.setup.with_base(scenario).map_err(|error| Error::Failed(error.to_string()))
+        script.setup.with_scenario(scenario).map_err(|error| Error::Failed(error.to_string()))
     }
 }
 
@@ -124,7 +124,7 @@ impl Report {
         ledger: Comparison,
         node: &NodeLedger,
     ) -> Result<Self, Error> {
-        let (scenario, options) = (script.base(), script.options);
+        let (scenario, options) = (script.scenario(), script.options);
         let gaps = [
             ("refusals_of_shards", options.shard.1 > 1 && load.total.refused + load.total.turned_away > 0),
             ("lag", lags(&load, options.speed)),
@@ -176,7 +176,7 @@ fn measure(script: &Script, node: &NodeLedger) -> Sums {
 fn replicate(setup: &Setup, count: usize) -> Vec<[f64; 6]> {
     let one = |number: usize| {
         let mut sums = Sums::default();
-        for demand in setup.replicate(setup.whole_scenario().base().seed, number as u64, false, &mut setup.tallies()).demands {
+        for demand in setup.replicate(setup.scenario().seed, number as u64, false, &mut setup.tallies()).demands {
             sums.offered += demand.counts.offered;
             sums.served += demand.counts.served;
             sums.abandoned += demand.counts.abandoned;
@@ -192,7 +192,7 @@ fn replicate(setup: &Setup, count: usize) -> Vec<[f64; 6]> {
 fn predict(script: &Script, played: &Played, measured: [f64; 6]) -> Result<Vec<Predicted>, Error> {
     let count = (2_000_000 / script.customers()).clamp(*REPLICATIONS.start(), *REPLICATIONS.end());
     let as_admitted = replicate(&played.setup(script)?, count);
-    let as_written = replicate(&script.setup, (script.base().replications as usize).clamp(1, count));
+    let as_written = replicate(&script.setup, (script.scenario().replications as usize).clamp(1, count));
     let row = |(at, metric): (usize, &'static str)| {
         // As in `simulate`, a share or a wait is that of all replications' contacts together.
         let weight = |one: &[f64; 6]| if matches!(metric, "service_level" | "mean_wait_s") { one[0] } else { 1.0 };
@@ -212,7 +212,7 @@ fn predict(script: &Script, played: &Played, measured: [f64; 6]) -> Result<Vec<P
 mod tests {
     use super::*;
     use crate::Options;
-    use tidegate_sim::scenario::WholeScenario;
+    use tidegate_sim::scenario::parse;
 
     const OFFERED: usize = 0;
     const SERVICE_LEVEL: usize = 4;
@@ -225,13 +225,13 @@ mod tests {
     }
 
     fn spill(rush: usize, has_plan: bool) -> Script {
-        let mut scenario = WholeScenario::parse("", include_str!("../assets/overflow-plan.toml")).expect("valid");
+        let mut scenario = parse("", include_str!("../assets/overflow-plan.toml")).expect("valid");
         if !has_plan {
-            scenario.set_peak_periods(Vec::new());
+            scenario.peak_periods = Vec::new();
         }
-        let policy = scenario.base().policy_text.clone().expect("a policy");
+        let policy = scenario.policy_text.clone().expect("a policy");
         let options = Options::new(1.0, 120.0, "web".parse().expect("a mix"));
-        Script::from_whole(scenario, &policy, Options { rush, rush_at: Duration::from_secs(600), ..options }).expect("a script")
+        Script::new(scenario, &policy, Options { rush, rush_at: Duration::from_secs(600), ..options }).expect("a script")
     }
 
     fn prediction(script: &Script, played: &Played) -> Vec<Predicted> {

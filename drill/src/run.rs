@@ -107,7 +107,7 @@ impl Drill {
             Some(before) => Arc::clone(&before.run.carriers),
             None => Arc::new(Carriers::start(&script, &target.site).await?),
         };
-        let (demands, mut pages) = (script.base().demand.len(), Vec::new());
+        let (demands, mut pages) = (script.scenario().demand.len(), Vec::new());
         if script.options.widget != Widget::None {
             for demand in 0..demands {
                 pages.push(Page::discover(target, demand).await?);
@@ -117,7 +117,7 @@ impl Drill {
             pages,
             visitors: Mutex::new(vec![VecDeque::new(); demands]),
             played: Mutex::new(Played::as_scripted(&script)),
-            habits: Habits::of(script.base())?,
+            habits: Habits::of(script.scenario())?,
             meter: Mutex::new(Meter::new(script.length())),
             id: random_hex::<6>()?,
             target: target.clone(),

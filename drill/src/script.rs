@@ -9,7 +9,7 @@ use std::mem::take;
 use std::str::FromStr;
 use std::time::Duration;
 use tidegate_sim::floor::{Happened, Setup};
-use tidegate_sim::scenario::{Arrivals, PeakPeriod, Rate, Scenario, Span, Staffing, WholeScenario};
+use tidegate_sim::scenario::{Arrivals, PeakPeriod, Rate, Scenario, Span, Staffing};
 
 /// Bounds the memory of the ledger.
 const CONTACTS_MAX: f64 = 5e6;
@@ -162,13 +162,12 @@ impl Script {
     ///
     /// # Errors
     /// The scenario is not valid once scaled, or is too large or too long.
-    pub fn from_whole(mut whole: WholeScenario, original_policy: &str, options: Options) -> Result<Self, Error> {
-        let mut not_played = fields::keep_played(&mut whole)?;
-        let scenario = whole.base_mut();
+    pub fn new(mut scenario: Scenario, original_policy: &str, options: Options) -> Result<Self, Error> {
+        let mut not_played = fields::keep_played(&mut scenario)?;
         if options.rush > 0 && options.rush_at.as_secs_f64() >= scenario.length.seconds() {
             return Err(Error::Input("the scenario ends before the rush; choose an earlier --rush-at".into()));
         }
-        scale(scenario, options.scale, options.rush)?;
+        scale(&mut scenario, options.scale, options.rush)?;
         scenario.seed = options.seed.unwrap_or(scenario.seed);
         let real = |ms: u64| Duration::from_secs_f64(ms as f64 / 1e3 / options.speed);
         if real(scenario.length.whole_ms()) > LENGTH_MAX {
@@ -177,19 +176,18 @@ impl Script {
         let (policy, _) = policy::compressed(original_policy, options.speed)?;
         let (always_open, had_hours) = policy::compressed(original_policy, 1.0)?;
         not_played.extend(had_hours.then_some("hours"));
-        let setup = |scenario: WholeScenario| {
-            let name = scenario.base().name.clone();
-            Setup::from_policy_text(scenario, &name, "", "policy", &always_open).map_err(|error| Error::Input(error.to_string()))
+        let setup = |scenario: Scenario| {
+            let name = scenario.name.clone();
+            Setup::new(scenario, &name, "", "policy", &always_open).map_err(|error| Error::Input(error.to_string()))
         };
-        let whole = peak_plans::playable(&setup(whole)?, &mut not_played);
-        let scenario = whole.base();
+        let scenario = peak_plans::playable(&setup(scenario)?, &mut not_played);
 
         // Without AI agents and returning customers, each request for an agent is a first arrival.
         let mut first = Scenario { ai: Vec::new(), ..scenario.clone() };
         first.demand.iter_mut().for_each(|demand| (demand.redial, demand.repeat) = (None, None));
         let groups = scenario.group.iter().enumerate().flat_map(|(at, group)| std::iter::repeat_n(at, head_count(&group.staffing)));
         let mut shifts: Vec<_> = groups.map(|group| Shift { group, changes: Vec::new() }).collect();
-        let (first, mut arrivals, mut open, mut open_max) = (setup(whole.with_base(first))?, Vec::new(), 0_u64, 0);
+        let (first, mut arrivals, mut open, mut open_max) = (setup(first)?, Vec::new(), 0_u64, 0);
         first.replicate_observed(scenario.seed, 0, &mut first.tallies(), &mut |happened| match happened {
             Happened::Asks { at_ms, demand, .. } => {
                 arrivals.push((real(at_ms), demand as usize));
@@ -205,7 +203,7 @@ impl Script {
         let stretch = |from: usize| from..arrivals.partition_point(|(at, _)| *at <= arrivals[from].0 + window);
         let busiest = (0..arrivals.len()).map(stretch).max_by_key(ExactSizeIterator::len);
         let busiest = busiest.ok_or_else(|| Error::Input("no customer arrives at this scale; raise --scale".into()))?;
-        let (setup, original_policy) = (setup(whole)?, original_policy.to_owned());
+        let (setup, original_policy) = (setup(scenario)?, original_policy.to_owned());
         let mut script = Self { options, setup, original_policy, policy, not_played, arrivals, shifts, open_max, busiest };
         if !script.keeps_conversations() {
             script.not_played.insert("last_seat_within");
@@ -216,9 +214,9 @@ impl Script {
     /// The arrival rates and the staffing of the peak, held for `lasts` and multiplied by `factor`.
     ///
     /// # Errors
-    /// As [`Self::from_whole`].
+    /// As [`Self::new`].
     pub fn held_at_peak(&self, lasts: Duration, factor: f64) -> Result<Self, Error> {
-        let mut scenario = self.base().clone();
+        let mut scenario = self.scenario().clone();
         let window_s = scenario.grid.seconds().min(scenario.length.seconds());
         for (at, demand) in scenario.demand.iter_mut().enumerate() {
             let count = self.arrivals[self.busiest.clone()].iter().filter(|(_, demand)| *demand == at).count();
@@ -241,18 +239,16 @@ impl Script {
         }
         let periods =
             plans.into_iter().filter(|(_, is_on)| *is_on).map(|(plan, _)| PeakPeriod::new(plan, Span::ZERO, scenario.length));
-        let periods = periods.collect();
-        let mut scenario = self.setup.whole_scenario().with_base(scenario);
-        scenario.set_peak_periods(periods);
-        let mut held = Self::from_whole(scenario, &self.original_policy, Options { scale: factor, rush: 0, ..self.options })?;
+        scenario.peak_periods = periods.collect();
+        let mut held = Self::new(scenario, &self.original_policy, Options { scale: factor, rush: 0, ..self.options })?;
         held.options.scale *= self.options.scale;
         held.not_played.clone_from(&self.not_played);
         Ok(held)
     }
 
-    /// The base of the scenario as it is played.
-    pub(crate) fn base(&self) -> &Scenario {
-        self.setup.whole_scenario().base()
+    /// The scenario as it is played.
+    pub fn scenario(&self) -> &Scenario {
+        self.setup.scenario()
     }
 
     /// First arrivals, of all shards and with the rush.
@@ -280,7 +276,7 @@ impl Script {
     /// Whether web customers come back to their conversations. Not if the node would then prefer their last agent, because the
     /// simulator does not.
     pub(crate) fn keeps_conversations(&self) -> bool {
-        self.setup.whole_policy().base().last_seat_within.0 == 0
+        self.setup.policy().base().last_seat_within.0 == 0
     }
 
     /// Agents on the roster.
@@ -290,7 +286,7 @@ impl Script {
 
     /// How long customers arrive.
     pub fn length(&self) -> Duration {
-        self.real(self.base().length.ms())
+        self.real(self.scenario().length.ms())
     }
 
     /// The middle of the busiest reporting interval.
@@ -300,7 +296,7 @@ impl Script {
 
     /// First arrivals in a real second at the peak.
     pub fn peak_per_s(&self) -> f64 {
-        self.busiest.len() as f64 / self.real(self.base().grid.ms()).min(self.length()).as_secs_f64()
+        self.busiest.len() as f64 / self.real(self.scenario().grid.ms()).min(self.length()).as_secs_f64()
     }
 
     /// Scenario milliseconds as real time; an endless span becomes longer than any drill.
@@ -355,11 +351,12 @@ fn scale(scenario: &mut Scenario, by: f64, rush: usize) -> Result<(), Error> {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
+    use tidegate_sim::scenario::parse;
 
     pub fn double_11(scale: f64) -> Result<Script, Error> {
-        let scenario = WholeScenario::parse("", include_str!("../assets/double-11.toml")).expect("valid");
-        let policy = scenario.base().policy_text.clone().expect("a policy");
-        Script::from_whole(scenario, &policy, Options::new(scale, 120.0, "web".parse().expect("a mix")))
+        let scenario = parse("", include_str!("../assets/double-11.toml")).expect("valid");
+        let policy = scenario.policy_text.clone().expect("a policy");
+        Script::new(scenario, &policy, Options::new(scale, 120.0, "web".parse().expect("a mix")))
     }
 
     #[test]

@@ -94,7 +94,7 @@ impl Site {
         let listen = |port: u16| SocketAddr::new(self.listen_host(), port);
         let phone = |seat| json!({ "seat": seat, "address": format!("sip:{seat}@{}", self.phones) });
         let table = |channel: Channel, at: usize| {
-            let (demand, account) = (&script.base().demand[at], self.account(channel, at));
+            let (demand, account) = (&script.scenario().demand[at], self.account(channel, at));
             let mut route = json!({ "skills": demand.needs });
             demand.class.iter().for_each(|class| route["class"] = json!(class));
             let mut table = match channel {
@@ -122,7 +122,7 @@ impl Site {
         let mut tenant = json!({ "id": self.tenant, "drills": true, "policy": "drill-policy.toml" });
         for (section, channel) in ["inbox", "wechat", "email", "voice"].into_iter().zip(Channel::ALL) {
             if script.plays(channel) {
-                tenant[section] = (0..script.base().demand.len()).map(|at| table(channel, at)).collect();
+                tenant[section] = (0..script.scenario().demand.len()).map(|at| table(channel, at)).collect();
             }
         }
         toml::to_string(&json!({ "tenant": [tenant] })).map_err(|error| Error::Input(error.to_string()))

@@ -72,8 +72,6 @@ pub use tidegate_model::spreadsheet;
 
 pub mod report;
 
-mod compat;
-
 /// What the workspace's other crates need. It is no part of the stable API.
 #[doc(hidden)]
 pub mod internal {
@@ -94,18 +92,14 @@ pub mod internal {
     pub use crate::forecast::irregular::{NewHours, hours_changed, leave_out_empty_days, lone_days};
     pub use crate::forecast::one_off::one_off_openings;
     pub use crate::forecast::trend::Trend;
-    pub use crate::scenario::pauses::{ByPhase, Pauses, pauses, set_pauses};
+    pub use crate::scenario::pauses::{ByPhase, Pauses};
     pub use crate::scenario::serving::{can_serve, may_get, queues};
-    pub use crate::scenario::spread_kind::SpreadKind;
-    pub use crate::twin::recorded::WholeRecording;
 
     /// Outbound campaigns in scenarios, and their results.
     pub mod campaigns {
         pub use crate::floor::dialler::CampaignOutcome;
-        pub use crate::floor::setup::replicate;
         pub use crate::run::campaigns::{CampaignReport, CampaignRuns};
         pub use crate::scenario::campaign::{Campaign, Mode, Retries, Threshold, Window};
-        pub use crate::scenario::whole::{campaigns, set_campaigns};
     }
 
     /// The look-ahead.

@@ -151,7 +151,7 @@ fn head_start_is_in_the_data() {
     assert_eq!((found.from_s, found.to_s), (89, 90));
     assert_eq!((found.pairs, found.inversions, found.inversions_without), (2_107, 143, 568));
     let policy = policy::policy().expect("sound");
-    let class = policy.classes.iter().find(|class| class.name == policy::PRIORITY_CLASS).expect("the priority class");
+    let class = policy.base().classes.iter().find(|class| class.name == policy::PRIORITY_CLASS).expect("the priority class");
     assert!((found.from_s..=found.to_s).contains(&((class.head_start.0 / 1_000) as u32)), "the policy takes what the data show");
     assert_eq!(fit_head_start(&[]), None);
 }

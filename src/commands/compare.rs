@@ -13,19 +13,17 @@ use crate::results;
 use crate::say::Lang;
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use tidegate_plan::compare::{Comparison, Contender, Figures, Question, Selection};
-use tidegate_plan::internal::compare_with_campaigns;
+use tidegate_plan::compare::{Comparison, Contender, Figures, Question, Selection, compare};
 use tidegate_plan::merit::{Goal, Objective};
 use tidegate_plan::tune::Change;
 use tidegate_report::ComparisonPage;
-use tidegate_report::internal::comparison_page;
 use tidegate_sim::internal::campaigns::CampaignReport;
 use tidegate_sim::run::Figure;
 
 pub fn run(args: &Compare, lang: Lang) -> Result<(), Failure> {
     results::check_place(args.report.as_deref())?;
     let contenders = contenders(args).map_err(Failure::Input)?;
-    let first = contenders[0].setup.whole_scenario().base();
+    let first = contenders[0].setup.scenario();
     let question = Question {
         by: goal(args.goal).into(),
         seed: args.seed.unwrap_or(first.seed),
@@ -37,18 +35,18 @@ pub fn run(args: &Compare, lang: Lang) -> Result<(), Failure> {
     let expected = question.replications * contenders.len() as u64;
     let crew = Threads::new(args.threads, expected, None);
     crew.announce(expected, lang);
-    let compared = compare_with_campaigns(&contenders, &question, &crew);
+    let compared = compare(&contenders, &question, &crew);
     crew.done();
-    let (comparison, campaigns) = compared.map_err(|error| Failure::Input(error.into()))?;
-    let each = contenders.iter().zip(&campaigns).flat_map(|(of, own)| own.iter().map(move |campaign| (&of.name, campaign)));
+    let comparison = compared.map_err(|error| Failure::Input(error.into()))?;
+    let each = comparison.policies.iter().flat_map(|of| of.campaigns.iter().map(move |campaign| (&of.name, campaign)));
     let named: Vec<_> =
         each.map(|(of, campaign)| CampaignReport { name: format!("{of}: {}", campaign.name), ..campaign.clone() }).collect();
     // A page that cannot be written costs no figures: they are printed all the same.
     let written = args.report.as_deref().map(|page| write_page(page, &title, &comparison, &named, None, lang)).transpose();
     if args.json {
         let mut json = serde_json::to_value(&comparison).map_err(anyhow::Error::from)?;
-        for (at, own) in campaigns.iter().enumerate().filter(|(_, own)| !own.is_empty()) {
-            json["policies"][at]["campaigns"] = serde_json::json!(own);
+        for (at, of) in comparison.policies.iter().enumerate().filter(|(_, of)| !of.campaigns.is_empty()) {
+            json["policies"][at]["campaigns"] = serde_json::json!(of.campaigns);
         }
         print_json(&json)?;
     } else {
@@ -67,8 +65,8 @@ pub fn write_page(
     changes: Option<&[Change]>,
     lang: Lang,
 ) -> Result<(), Failure> {
-    let content = ComparisonPage { title, comparison: found, changes, language: results::language(lang) };
-    results::put(page, &comparison_page(&content, campaigns))
+    let content = ComparisonPage { title, comparison: found, campaigns, changes, language: results::language(lang) };
+    results::put(page, &content.to_html())
 }
 
 /// The goal that an argument names.

@@ -6,14 +6,14 @@ use crate::failure::Failure;
 use crate::results;
 use crate::say::Lang;
 use anyhow::anyhow;
-use tidegate_plan::internal::WholeOutcome;
+use tidegate_sim::run::Outcome;
 
 pub fn run(args: &Merge, lang: Lang) -> Result<(), Failure> {
     results::check_place(args.report.as_deref())?;
     let outcomes = args.results.iter().map(|path| Ok(results::read(path)?.outcome)).collect::<Result<Vec<_>, Failure>>()?;
-    let whole = WholeOutcome::merge(outcomes).map_err(|error| Failure::Input(anyhow!(error)))?;
-    let missing: Vec<u64> = (0..whole.base.replications.last().map_or(0, |row| row.number))
-        .filter(|number| whole.base.replications.binary_search_by_key(number, |row| row.number).is_err())
+    let merged = Outcome::merge(outcomes).map_err(|error| Failure::Input(anyhow!(error)))?;
+    let missing: Vec<u64> = (0..merged.replications.last().map_or(0, |row| row.number))
+        .filter(|number| merged.replications.binary_search_by_key(number, |row| row.number).is_err())
         .collect();
     if let Some(first) = missing.first() {
         let count = missing.len();
@@ -23,15 +23,15 @@ pub fn run(args: &Merge, lang: Lang) -> Result<(), Failure> {
         }
     }
     let Some((page, scenario)) = args.report.as_deref().zip(args.scenario.as_deref()) else {
-        return print(&whole, args.json, lang);
+        return print(&merged, args.json, lang);
     };
     let (setup, config_sha256) = read(scenario).map_err(Failure::Input)?;
-    if whole.base.config_sha256 != config_sha256 {
+    if merged.config_sha256 != config_sha256 {
         let what = "--scenario or its policy does not match the results: config_sha256 is";
-        return Err(Failure::check(format!("{what} {config_sha256}, in the results {}", whole.base.config_sha256)));
+        return Err(Failure::check(format!("{what} {config_sha256}, in the results {}", merged.config_sha256)));
     }
-    let written = results::write_page(page, &whole, setup.whole_scenario(), scenario, lang);
-    print(&whole, args.json, lang)?;
+    let written = results::write_page(page, &merged, setup.scenario(), scenario, lang);
+    print(&merged, args.json, lang)?;
     written?;
     Ok(())
 }

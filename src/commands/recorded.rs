@@ -17,17 +17,15 @@ use std::io::Write;
 use tidegate_core::policy::WholePolicy;
 use tidegate_plan::compare::{Contender, Question, compare};
 use tidegate_plan::day::{Day, Facts, Held};
-use tidegate_plan::internal::{recorded_day, recorded_policy, recorded_scenario};
 use tidegate_sim::floor::Setup;
-use tidegate_sim::internal::WholeRecording;
-use tidegate_sim::twin::{Keep, Recorder};
+use tidegate_sim::twin::{Keep, Recorded, Recorder};
 
 pub fn run(args: &Replay, lang: Lang) -> Result<(), Failure> {
     let shown = args.journal.display();
-    let day = recorded_day(recorded(args, lang)?, args.within)
+    let day = Day::new(recorded(args, lang)?, args.within)
         .map_err(|error| Failure::Input(anyhow!("{shown} cannot be simulated: {error}")))?;
     let name = lang.say("as recorded", "按记录").to_owned();
-    let own = recorded_policy(&day);
+    let own = day.policy();
     let mut contenders = vec![contender(&day, name, &shown.to_string(), own, &own.encode(own.required_version()))?];
     for path in &args.policies {
         let (file, text) = policy_text(path).map_err(Failure::Input)?;
@@ -61,7 +59,7 @@ pub fn run(args: &Replay, lang: Lang) -> Result<(), Failure> {
 }
 
 /// The one tenant that is meant.
-fn recorded(args: &Replay, lang: Lang) -> Result<WholeRecording, Failure> {
+fn recorded(args: &Replay, lang: Lang) -> Result<Recorded, Failure> {
     let mut recorder = Recorder::default();
     let (report, _) = super::replay_log(&super::open_log(&args.journal)?, Keep::Contacts, &mut recorder, lang)
         .with_context(|| format!("{} cannot be replayed", args.journal.display()))
@@ -70,7 +68,7 @@ fn recorded(args: &Replay, lang: Lang) -> Result<WholeRecording, Failure> {
         let count = report.unreadable_total;
         return Err(Failure::check(format!("{count} part(s) of the log cannot be read; `tidegate journal verify` lists them")));
     }
-    let mut tenants = WholeRecording::by_tenant(recorder, &report);
+    let mut tenants = recorder.finish(&report);
     let known: Vec<String> = tenants.keys().map(ToString::to_string).collect();
     let meant = match args.tenant {
         Some(tenant) => tenants.remove(&tidegate_model::TenantId(tenant)),
@@ -82,10 +80,10 @@ fn recorded(args: &Replay, lang: Lang) -> Result<WholeRecording, Failure> {
 
 /// The day under a policy. `text` is what its hash is taken of.
 fn contender(day: &Day, name: String, file: &str, policy: &WholePolicy, text: &[u8]) -> Result<Contender, Failure> {
-    let scenario = recorded_scenario(day, policy);
+    let scenario = day.scenario(policy);
     let written = scenario.to_toml().context("the day cannot be written as a scenario")?;
     let config_sha256 = config_sha256(written.as_bytes(), text);
-    let setup = Setup::from_whole(scenario, file, &written, policy.clone()).map_err(|error| {
+    let setup = Setup::with_policy(scenario, file, &written, policy.clone()).map_err(|error| {
         Failure::Input(anyhow!("{file} does not fit the log; it needs the recorded queues, classes and skills\n{error}"))
     })?;
     Ok(Contender { name, setup, config_sha256 })

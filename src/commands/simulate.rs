@@ -20,19 +20,18 @@ use tidegate_core::ledger::exit_place;
 use tidegate_model::ReasonName;
 use tidegate_model::policy::{Closed, Policy, Queue};
 use tidegate_model::record::Exit;
-use tidegate_plan::internal::WholeOutcome;
 use tidegate_sim::floor::{DemandOutcome, Replication, Setup};
 use tidegate_sim::internal::campaigns::CampaignReport;
 use tidegate_sim::run::{
     Crew, DemandReport, FairnessGoal, Figure, GoalReport, Outcome, RunConfig, Steady, WaitReport, observations, simulate,
 };
-use tidegate_sim::scenario::WholeScenario;
+use tidegate_sim::scenario::{Scenario, parse};
 
 pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
     results::check_place(args.report.as_deref())?;
     let (setup, config_sha256) = read_in(&args.scenario, lang)?;
     let known = args.verify.as_deref().map(results::read).transpose()?;
-    let scenario = setup.whole_scenario().base();
+    let scenario = setup.scenario();
     let mut config = RunConfig {
         seed: args.seed.unwrap_or(scenario.seed),
         replications: u64::from(args.reps.unwrap_or(scenario.replications)),
@@ -40,7 +39,7 @@ pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
         precision: args.precision,
         shard: args.shard.unwrap_or((1, 1)),
     };
-    if let Some(known) = known.as_ref().map(|known| &known.outcome.base) {
+    if let Some(known) = known.as_ref().map(|known| &known.outcome) {
         if known.config_sha256 != config_sha256 {
             let what = "the scenario or its policy does not match the report: config_sha256 is";
             return Err(Failure::check(format!("{what} {config_sha256}, in the report {}", known.config_sha256)));
@@ -48,7 +47,7 @@ pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
         let replications = known.replications.last().map_or(0, |row| row.number + 1);
         config = RunConfig { seed: known.seed, replications, antithetic: known.antithetic, precision: None, shard: (1, 1) };
     }
-    let rows = known.as_ref().map(|known| known.outcome.base.replications.as_slice());
+    let rows = known.as_ref().map(|known| known.outcome.replications.as_slice());
     let length = rows.map_or(config.replications.div_ceil(config.shard.1), |rows| rows.len() as u64);
     // The first of each pair stands for both.
     let numbers = rows.map(|rows| observations(rows, config.antithetic).map(|rows| rows[0].number).collect());
@@ -60,8 +59,7 @@ pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
     if part.rows().is_empty() {
         return Err(Failure::check("nothing was simulated: this shard has no replication"));
     }
-    let whole = WholeOutcome::new(&setup, config_sha256, config.seed, config.antithetic, part);
-    let outcome = &whole.base;
+    let outcome = &Outcome::new(&setup, config_sha256, config.seed, config.antithetic, part);
     if crew.stopped() {
         let stopped = lang.say("stopped: a valid result of", "已中止，结果有效：共");
         eprintln!("{stopped} {} {}", outcome.replications.len(), lang.say("replications", "次重复"));
@@ -72,13 +70,13 @@ pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
     });
     let into_book = known.is_none() && args.shard.is_none() && workbook::is_one(&args.scenario);
     if let Some(known) = known {
-        known.verify(&whole, setup.whole_scenario())?;
+        known.verify(outcome, setup.scenario())?;
     }
     // A page or a workbook that cannot be written costs no figures: they are printed all the same.
     let in_book = if into_book { workbook::put(&args.scenario, outcome, lang) } else { Ok(()) };
     let page = args.report.as_deref();
-    let written = page.map(|page| results::write_page(page, &whole, setup.whole_scenario(), &args.scenario, lang)).transpose();
-    print_with(&whole, Some(setup.whole_policy().base()), steady.as_ref(), args.json, lang)?;
+    let written = page.map(|page| results::write_page(page, outcome, setup.scenario(), &args.scenario, lang)).transpose();
+    print_with(outcome, Some(setup.policy().base()), steady.as_ref(), args.json, lang)?;
     written?;
     in_book?;
     let missed = outcome.goals.iter().filter(|goal| goal.held == Some(false)).count();
@@ -96,9 +94,7 @@ pub fn read_in(path: &Path, lang: Lang) -> Result<(Setup, String), Failure> {
 /// As [`read_in`], with the highest phase at so many times the usual rate. The hash is that of the scenario as it then is.
 pub fn read_at_peak(path: &Path, times: f64, lang: Lang) -> Result<(Setup, String), Failure> {
     let Texts { scenario, policy_file, policy, .. } = texts_in(path, lang)?;
-    let peak =
-        scenario.base().clone().with_peak(times).with_context(|| format!("{}: --peak", path.display())).map_err(Failure::Input)?;
-    let peak = scenario.with_base(peak);
+    let peak = scenario.clone().with_peak(times).with_context(|| format!("{}: --peak", path.display())).map_err(Failure::Input)?;
     let text = peak.to_toml().context("the scenario cannot be written as TOML")?;
     setup(path, Texts { scenario: peak, text, policy_file, policy }).map_err(Failure::Input)
 }
@@ -126,14 +122,14 @@ fn setup(path: &Path, texts: Texts) -> anyhow::Result<(Setup, String)> {
     let file = path.display().to_string();
     let Texts { scenario, text, policy_file, policy } = texts;
     let hash = config_sha256(text.as_bytes(), policy.as_bytes());
-    let setup = Setup::from_policy_text(scenario, &file, &text, &policy_file, &policy).map_err(|error| anyhow!("{error}"))?;
+    let setup = Setup::new(scenario, &file, &text, &policy_file, &policy).map_err(|error| anyhow!("{error}"))?;
     Ok((setup, hash))
 }
 
 /// A scenario and its policy as they were written.
 pub struct Texts {
     /// The scenario, read.
-    pub scenario: WholeScenario,
+    pub scenario: Scenario,
     /// Its text.
     pub text: String,
     /// The policy's file, as errors name it.
@@ -152,14 +148,14 @@ pub fn texts(path: &Path, policy: Option<&Path>) -> anyhow::Result<Texts> {
 
 fn of_text(path: &Path, text: String, policy: Option<&Path>) -> anyhow::Result<Texts> {
     let file = path.display().to_string();
-    let scenario = WholeScenario::parse(&file, &text).map_err(|errors| anyhow!("{errors}"))?;
-    let (policy_file, policy) = match (policy, &scenario.base().policy) {
+    let scenario = parse(&file, &text).map_err(|errors| anyhow!("{errors}"))?;
+    let (policy_file, policy) = match (policy, &scenario.policy) {
         (Some(other), _) => policy_text(other)?,
         (None, Some(name)) => {
             let beside = path.parent().unwrap_or(Path::new("")).join(name);
             policy_text(&beside).with_context(|| format!("{file}: policy: the path is relative to the scenario file"))?
         }
-        (None, None) => (format!("{file} (policy_text)"), scenario.base().policy_text.clone().unwrap_or_default()),
+        (None, None) => (format!("{file} (policy_text)"), scenario.policy_text.clone().unwrap_or_default()),
     };
     Ok(Texts { scenario, text, policy_file, policy })
 }
@@ -182,21 +178,15 @@ pub fn policy_text(path: &Path) -> anyhow::Result<(String, String)> {
 }
 
 /// Prints an outcome, for programs or for people.
-pub fn print(outcome: &WholeOutcome, json: bool, lang: Lang) -> Result<(), Failure> {
+pub fn print(outcome: &Outcome, json: bool, lang: Lang) -> Result<(), Failure> {
     print_with(outcome, None, None, json, lang)
 }
 
-fn print_with(
-    outcome: &WholeOutcome,
-    policy: Option<&Policy>,
-    steady: Option<&Steady>,
-    json: bool,
-    lang: Lang,
-) -> Result<(), Failure> {
+fn print_with(outcome: &Outcome, policy: Option<&Policy>, steady: Option<&Steady>, json: bool, lang: Lang) -> Result<(), Failure> {
     #[derive(serde::Serialize)]
     struct Both<'a> {
         #[serde(flatten)]
-        outcome: &'a WholeOutcome,
+        outcome: &'a Outcome,
         #[serde(skip_serializing_if = "Option::is_none")]
         steady: Option<&'a Steady>,
         #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -204,7 +194,7 @@ fn print_with(
     }
     let mut out = std::io::BufWriter::new(std::io::stdout().lock());
     if json {
-        let both = Both { outcome, steady, blocking: outcome.base.blocking() };
+        let both = Both { outcome, steady, blocking: outcome.blocking() };
         let written = serde_json::to_writer_pretty(&mut out, &both).map_err(std::io::Error::from);
         return heard(written.and_then(|()| writeln!(out)).and_then(|()| out.flush()));
     }
@@ -212,13 +202,13 @@ fn print_with(
 }
 
 fn table(
-    whole: &WholeOutcome,
+    outcome: &Outcome,
     policy: Option<&Policy>,
     steady: Option<&Steady>,
     lang: Lang,
     out: &mut impl Write,
 ) -> std::io::Result<()> {
-    let (outcome, report) = (&whole.base, &whole.base.report);
+    let report = &outcome.report;
     let run = lang.say("replications, seed", "次重复，种子");
     writeln!(out, "{}: {} {run} {}", outcome.scenario, outcome.replications.len(), outcome.seed)?;
     let alone = report.demands.len() == 1;
@@ -246,7 +236,7 @@ fn table(
         line(out, &format!("{}: {}", row.name, lang.say("blocked calls", "呼损量")), &row.blocked, 1.0, "")?;
         line(out, &format!("{}: {}", row.name, lang.say("blocking rate", "呼损率")), &row.blocked_share, 100.0, "%")?;
     }
-    campaigns(&whole.campaigns(), lang, out)?;
+    campaigns(&outcome.campaigns, lang, out)?;
     for group in &report.groups {
         writeln!(out, "\n{}", group.name)?;
         line(out, lang.say("agents staffed", "在岗坐席"), &group.staffed, 1.0, "")?;

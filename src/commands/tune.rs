@@ -17,7 +17,7 @@ use std::io::Write;
 use tidegate_core::policy::WholePolicy;
 use tidegate_plan::internal::fluid_bound;
 use tidegate_plan::merit::Objective;
-use tidegate_plan::tune::{Change, Tuning, WholeTuned, changes, rewrite_whole, tune_whole};
+use tidegate_plan::tune::{Change, Tuned, Tuning, changes, rewrite, tune};
 use tidegate_sim::floor::Setup;
 
 pub fn run(args: &Tune, lang: Lang) -> Result<(), Failure> {
@@ -26,14 +26,14 @@ pub fn run(args: &Tune, lang: Lang) -> Result<(), Failure> {
     let Texts { scenario, text, policy_file, policy } = texts(&args.scenario, args.policy.as_deref()).map_err(Failure::Input)?;
     let given = WholePolicy::parse(&policy_file, &policy).map_err(|errors| bad(errors.to_string()))?;
     // Faults of the scenario under its policy are told with file and line before anything is played.
-    Setup::from_whole(scenario.clone(), &args.scenario.display().to_string(), &text, given.clone())
+    Setup::with_policy(scenario.clone(), &args.scenario.display().to_string(), &text, given.clone())
         .map_err(|error| bad(error.to_string()))?;
     let weights = args.weights.iter().map(|(named, weight)| (goal(*named), *weight));
     let by =
         Objective::weighted(weights).ok_or_else(|| bad("--weigh: every weight is 0; give at least one goal a weight".into()))?;
     let tuning = Tuning {
         by,
-        seed: args.seed.unwrap_or(scenario.base().seed),
+        seed: args.seed.unwrap_or(scenario.seed),
         replications: args.reps.into(),
         looks: args.looks as usize,
         final_replications: args.finals.into(),
@@ -42,25 +42,25 @@ pub fn run(args: &Tune, lang: Lang) -> Result<(), Failure> {
     let expected = u64::from(args.reps) * u64::from(args.looks);
     let crew = Threads::new(args.threads, expected, None);
     crew.announce(expected, lang);
-    let tuned = tune_whole(&scenario, &given, &tuning, &crew);
+    let tuned = tune(&scenario, &given, &tuning, &crew);
     crew.done();
     let tuned = tuned.map_err(|error| bad(error.to_string()))?;
-    let changes = changes(given.base(), tuned.policy().base());
+    let changes = changes(given.base(), tuned.policy.base());
     let comment = comment(args, &tuning, &changes, &config_sha256(text.as_bytes(), policy.as_bytes()));
-    let written = rewrite_whole(&policy_file, &policy, tuned.policy(), &comment).map_err(|error| bad(error.to_string()))?;
+    let written = rewrite(&policy_file, &policy, &tuned.policy, &comment).map_err(|error| bad(error.to_string()))?;
     let output = args.output.display();
     std::fs::write(&args.output, written).with_context(|| format!("{output} cannot be written"))?;
     let page = args.report.as_deref();
-    let paged = page.map(|page| write_page(page, &scenario.base().name, tuned.finals(), &[], Some(&changes), lang)).transpose();
+    let paged = page.map(|page| write_page(page, &scenario.name, &tuned.finals, &[], Some(&changes), lang)).transpose();
     if args.json {
         print_json(&json!({
-            "output": args.output, "changes": changes, "looks": tuned.looks(), "simple": tuned.simple(), "finals": tuned.finals(),
+            "output": args.output, "changes": changes, "looks": tuned.looks, "simple": &tuned.simple, "finals": &tuned.finals,
             "bound": fluid_bound(&tuned),
         }))?;
         return paged.map(|_| ());
     }
     let mut out = std::io::BufWriter::new(std::io::stdout().lock());
-    heard(says(&scenario.base().name, &tuned, &changes, lang, &mut out).and_then(|()| out.flush()))?;
+    heard(says(&scenario.name, &tuned, &changes, lang, &mut out).and_then(|()| out.flush()))?;
     eprintln!("{} {output}", lang.say("written:", "已写入："));
     paged.map(|_| ())
 }
@@ -82,15 +82,15 @@ fn comment(args: &Tune, tuning: &Tuning, changes: &[Change], config_sha256: &str
     ]
 }
 
-fn says(title: &str, tuned: &WholeTuned, changes: &[Change], lang: Lang, out: &mut impl Write) -> std::io::Result<()> {
+fn says(title: &str, tuned: &Tuned, changes: &[Change], lang: Lang, out: &mut impl Write) -> std::io::Result<()> {
     let best =
-        tuned.simple().selection.as_ref().and_then(|selection| selection.places.first()).map_or("-", |place| place.name.as_str());
-    let (looks, simple) = (tuned.looks(), tuned.simple().policies.len());
+        tuned.simple.selection.as_ref().and_then(|selection| selection.places.first()).map_or("-", |place| place.name.as_str());
+    let (looks, simple) = (tuned.looks, tuned.simple.policies.len());
     match lang {
         Lang::En => writeln!(out, "{looks} policies evaluated; the best of {simple} simple policies is \"{best}\"\n")?,
         Lang::Zh => writeln!(out, "共考察 {looks} 个策略；{simple} 个简单策略中最佳为“{best}”\n")?,
     }
-    table(title, tuned.finals(), &[], lang, out)?;
+    table(title, &tuned.finals, &[], lang, out)?;
     if let Some(bound) = fluid_bound(tuned) {
         let lost = bound.abandonment * 100.0;
         let load = bound.occupancy.map_or("-".to_owned(), |share| format!("{:.1} %", share * 100.0));

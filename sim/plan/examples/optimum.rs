@@ -7,11 +7,11 @@ use std::error::Error;
 use std::fmt::Write;
 use tidegate_core::policy::WholePolicy;
 use tidegate_plan::merit::Goal;
-use tidegate_plan::tune::{Tuning, tune_whole};
+use tidegate_plan::tune::{Tuning, tune};
 use tidegate_sim::floor::Setup;
 use tidegate_sim::kernel::{Purpose, Streams};
 use tidegate_sim::run::Alone;
-use tidegate_sim::scenario::{WholeScenario, parse};
+use tidegate_sim::scenario::{Scenario, parse};
 
 /// Waiting customers give up at this rate a minute.
 const IMPATIENCE: f64 = 0.5;
@@ -115,7 +115,7 @@ impl Model {
     }
 
     /// With first come, first served and the longest idle agent.
-    fn scenario(&self) -> Result<(WholeScenario, WholePolicy), Box<dyn Error>> {
+    fn scenario(&self) -> Result<(Scenario, WholePolicy), Box<dyn Error>> {
         let mut policy = "name = 'p'\ndefault_queue = 'q0'\ndefault_class = 'all'\nclass = [{ name = 'all' }]\n".to_owned();
         policy += "skills = ['q0', 'q1', 'q2', 't0', 't1']\n";
         let mut text = "name = 'm'\nlength = '5h'\nwarm_up = '1h'\ncool_down = '30min'\nat_end = 'stop'\ngrid = '1h'\n".to_owned();
@@ -131,13 +131,13 @@ impl Model {
             }
         }
         let scenario = parse(&self.name, &format!("policy_text = '''{policy}'''\n{text}")).map_err(|faults| faults.to_string())?;
-        Ok((scenario.into(), WholePolicy::parse(&self.name, &policy).map_err(|faults| faults.to_string())?))
+        Ok((scenario, WholePolicy::parse(&self.name, &policy).map_err(|faults| faults.to_string())?))
     }
 }
 
 /// On traffic that the tuning has not seen.
-fn abandonment(scenario: &WholeScenario, policy: &WholePolicy) -> Result<f64, Box<dyn Error>> {
-    let setup = Setup::from_whole(scenario.clone(), "", "", policy.clone())?;
+fn abandonment(scenario: &Scenario, policy: &WholePolicy) -> Result<f64, Box<dyn Error>> {
+    let setup = Setup::with_policy(scenario.clone(), "", "", policy.clone())?;
     let demands = (0..REPLICATIONS).flat_map(|number| setup.replicate(99, number, false, &mut setup.tallies()).demands);
     let [lost, offered] = demands.fold([0, 0], |[lost, offered], own| [lost + own.counts.abandoned, offered + own.counts.offered]);
     Ok(lost as f64 / offered as f64)
@@ -157,8 +157,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     println!("| Model | First come | Tuned | Optimum | Distance |\n|---|--:|--:|--:|--:|");
     for model in fixed.into_iter().chain((1..=5).map(|number| Model::random(number, &streams))) {
         let (scenario, policy) = model.scenario()?;
-        let tuned = tune_whole(&scenario, &policy, &tuning, &Alone)?;
-        let shares = [abandonment(&scenario, &policy)?, abandonment(&scenario, tuned.policy())?, model.optimum()];
+        let tuned = tune(&scenario, &policy, &tuning, &Alone)?;
+        let shares = [abandonment(&scenario, &policy)?, abandonment(&scenario, &tuned.policy)?, model.optimum()];
         let [given, tuned, optimum] = shares.map(|share| share * 100.0);
         println!("| {} | {given:.2} | {tuned:.2} | {optimum:.2} | {:+.1} % |", model.name, (tuned / optimum - 1.0) * 100.0);
     }

@@ -7,16 +7,16 @@ use std::error::Error;
 use tidegate_plan::{Effort, Planner};
 use tidegate_sim::floor::Setup;
 use tidegate_sim::run::Alone;
-use tidegate_sim::scenario::WholeScenario;
+use tidegate_sim::scenario::parse;
 
 const FILE: &str = "examples/scenarios/double-11.toml";
 
 fn main() -> Result<(), Box<dyn Error>> {
     let asked: Vec<f64> = std::env::args().skip(1).map(|peak| peak.parse()).collect::<Result<_, _>>()?;
-    let scenario = WholeScenario::parse(FILE, &std::fs::read_to_string(FILE)?)?;
-    let policy = scenario.base().policy_text.clone().ok_or("the policy stands in the scenario")?;
+    let scenario = parse(FILE, &std::fs::read_to_string(FILE)?)?;
+    let policy = scenario.policy_text.clone().ok_or("the policy stands in the scenario")?;
     for peak in if asked.is_empty() { vec![3.0, 5.0, 8.0] } else { asked } {
-        let setup = Setup::from_policy_text(scenario.with_base(scenario.base().clone().with_peak(peak)?), FILE, "", FILE, &policy)?;
+        let setup = Setup::new(scenario.clone().with_peak(peak)?, FILE, "", FILE, &policy)?;
         let effort = Effort { look: 15_000, ..Effort::default() };
         let planned = Planner::of(&setup, &Alone).with_effort(effort).plan()?;
         println!("{peak}x: cost {:.0}, {:?}, {} nights played", planned.cost, planned.standing, planned.replications);

@@ -41,7 +41,7 @@ fn suffices_beside_campaigns(trial: &Trial<'_>, goals: &[Goal], levels: &[u32], 
 
 impl Coming {
     pub(crate) fn see(trial: &Trial<'_>, goals: &[Goal]) -> Result<Self, Halt> {
-        let (scenario, levers) = (trial.planner.scenario.base(), trial.levers);
+        let (scenario, levers) = (trial.planner.scenario, trial.levers);
         let all = |agents: u32| -> Vec<u32> {
             let level = |lever| if lever < levers.slots() { levers.within(lever, agents) } else { levers.most[lever] };
             (0..levers.count()).map(level).collect()
@@ -126,7 +126,7 @@ impl Coming {
 const AMPLE_MAX: u32 = 100_000;
 
 fn home(trial: &Trial<'_>, demand: &Demand, interval: usize) -> Option<usize> {
-    let (scenario, levers) = (trial.planner.scenario.base(), trial.levers);
+    let (scenario, levers) = (trial.planner.scenario, trial.levers);
     let queue = trial.planner.policy.base().queues.iter().find(|queue| queue.name == demand.queue_name())?;
     let routing = trial.planner.policy.routing(&queue.name);
     let able = |step: usize| {

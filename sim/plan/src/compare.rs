@@ -8,7 +8,6 @@
 //! depend on it.
 
 use crate::merit::{Goal, Judged, Objective, Prices};
-use crate::whole_outcome::WholeOutcome;
 use serde::Serialize;
 use std::convert::Infallible;
 use thiserror::Error;
@@ -124,6 +123,9 @@ pub struct Compared {
     pub less_first: Option<Figures>,
     /// By demand.
     pub demands: Vec<DemandFigures>,
+    /// Its outbound campaigns, which take no part in the selection. Only `tidegate compare` prints them.
+    #[serde(skip)]
+    pub campaigns: Vec<CampaignReport>,
 }
 
 /// A place of the selection.
@@ -177,22 +179,13 @@ const ROUND: u64 = 20;
 /// # Errors
 /// [`CompareError`].
 pub fn compare(contenders: &[Contender], question: &Question, crew: &dyn Crew) -> Result<Comparison, CompareError> {
-    with_campaigns(contenders, question, crew).map(|(comparison, _)| comparison)
-}
-
-pub(crate) fn with_campaigns(
-    contenders: &[Contender],
-    question: &Question,
-    crew: &dyn Crew,
-) -> Result<(Comparison, Vec<Vec<CampaignReport>>), CompareError> {
     if contenders.len() < 2 {
         return Err(CompareError::Few(contenders.len()));
     }
     if question.replications < 2 {
         return Err(CompareError::FewReplications(question.replications));
     }
-    let (campaigns, outcomes): (Vec<_>, Vec<_>) =
-        outcomes(contenders, question, crew)?.into_iter().map(|whole| (whole.campaigns(), whole.base)).unzip();
+    let outcomes = outcomes(contenders, question, crew)?;
     let has_inbound = outcomes.iter().any(|outcome| !outcome.report.demands.is_empty());
     let judged: Vec<All<'_>> = contenders.iter().zip(&outcomes).map(|(of, outcome)| All::new(of, &outcome.replications)).collect();
     let policies = contenders.iter().zip(&outcomes).zip(&judged).enumerate();
@@ -203,19 +196,19 @@ pub(crate) fn with_campaigns(
         all: all.figures(None),
         less_first: (place > 0).then(|| all.less(None, &judged[0], None)),
         demands: all.demands((place > 0).then_some(&judged[0])),
+        campaigns: outcome.campaigns.clone(),
     });
-    let comparison = Comparison {
+    Ok(Comparison {
         by: question.by.clone(),
         seed: question.seed,
         replications: outcomes[0].replications.len() as u64,
         policies: policies.collect(),
         selection: if has_inbound { selection(contenders, &outcomes, question, crew)? } else { None },
-    };
-    Ok((comparison, campaigns))
+    })
 }
 
 /// The same replications of each, in whole rounds: who stops the run gets those that all have played.
-fn outcomes(contenders: &[Contender], question: &Question, crew: &dyn Crew) -> Result<Vec<WholeOutcome>, CompareError> {
+fn outcomes(contenders: &[Contender], question: &Question, crew: &dyn Crew) -> Result<Vec<Outcome>, CompareError> {
     let mut parts: Vec<Part> = contenders.iter().map(|contender| Part::new(&contender.setup)).collect();
     let mut from = 0;
     while from < question.replications && !crew.stopped() {
@@ -230,8 +223,7 @@ fn outcomes(contenders: &[Contender], question: &Question, crew: &dyn Crew) -> R
     if from < 2 {
         return Err(CompareError::Stopped);
     }
-    let outcome =
-        |(of, part): (&Contender, Part)| WholeOutcome::new(&of.setup, of.config_sha256.clone(), question.seed, false, part);
+    let outcome = |(of, part): (&Contender, Part)| Outcome::new(&of.setup, of.config_sha256.clone(), question.seed, false, part);
     Ok(contenders.iter().zip(parts).map(outcome).collect())
 }
 
@@ -252,7 +244,7 @@ fn selection(
     crew: &dyn Crew,
 ) -> Result<Option<Selection>, CompareError> {
     let judged = contenders.iter().zip(outcomes).map(|(of, outcome)| {
-        let judged = question.by.judge(&outcome.replications, &Prices::of(of.setup.whole_scenario().base()));
+        let judged = question.by.judge(&outcome.replications, &Prices::of(of.setup.scenario()));
         judged.ok_or_else(|| CompareError::Nothing(of.name.clone()))
     });
     let judged: Vec<Judged> = judged.collect::<Result<_, _>>()?;
@@ -302,7 +294,7 @@ struct All<'a> {
 
 impl<'a> All<'a> {
     fn new(contender: &'a Contender, rows: &'a [Replication]) -> Self {
-        Self { contender, rows, prices: Prices::of(contender.setup.whole_scenario().base()) }
+        Self { contender, rows, prices: Prices::of(contender.setup.scenario()) }
     }
 
     /// Of a demand, or of all.
@@ -325,8 +317,7 @@ impl<'a> All<'a> {
     }
 
     fn demands(&self, first: Option<&All<'_>>) -> Vec<DemandFigures> {
-        let names =
-            |of: &Contender| of.setup.whole_scenario().base().demand.iter().map(|demand| demand.name.clone()).collect::<Vec<_>>();
+        let names = |of: &Contender| of.setup.scenario().demand.iter().map(|demand| demand.name.clone()).collect::<Vec<_>>();
         let known = first.map(|first| (first, names(first.contender)));
         let figures = |(demand, name): (usize, String)| {
             let same = known.as_ref().and_then(|(first, known)| Some((*first, known.iter().position(|known| *known == name)?)));

@@ -14,7 +14,6 @@ use crate::merit::{Goal, Judged, Prices};
 use serde::Serialize;
 use serde_json::json;
 use std::collections::BTreeMap;
-use std::sync::OnceLock;
 use thiserror::Error;
 use tidegate_core::policy::WholePolicy;
 use tidegate_model::policy::{AgentProfile, Policy};
@@ -24,12 +23,12 @@ use tidegate_sim::calibrate::read::{ReadError, ReadReport, Zone, from_records};
 use tidegate_sim::calibrate::scenario::{handle_of, patience_of};
 use tidegate_sim::calibrate::{CalibrateError, Calibration, FittedClass, Tally as Fitting, calibrate};
 use tidegate_sim::floor::{DemandOutcome, GroupOutcome, Replication};
-use tidegate_sim::internal::{WholeRecording, queue_by_number};
+use tidegate_sim::internal::queue_by_number;
 use tidegate_sim::kernel::Streams;
 use tidegate_sim::report::Tally;
 use tidegate_sim::scenario::{
     Arrivals, AtEnd, Channel, ClockTime, Demand, Group, Moment, Pause, PeakPeriod, Plan, Profile, SPAN_MAX_S, Scenario, Shift,
-    Span, Spread, Staffing, WholeScenario,
+    Span, Spread, Staffing,
 };
 use tidegate_sim::twin::bank::passage;
 use tidegate_sim::twin::{Recorded, SignedIn};
@@ -146,9 +145,6 @@ type Kind = (QueueName, ClassName, u16, Vec<(SkillName, Level)>);
 pub struct Day {
     recorded: Recorded,
     policy: WholePolicy,
-    /// What [`Self::policy`] lends.
-    pub(crate) released_policy: OnceLock<Policy>,
-    peak_periods: Vec<(ReasonName, Timestamp, Timestamp)>,
     fitted: Calibration,
     kinds: BTreeMap<Kind, Vec<ContactRecord>>,
     /// Entries are counted from here: the hour in which the first thing happened.
@@ -162,9 +158,8 @@ impl Day {
     ///
     /// # Errors
     /// [`DayError`].
-    pub(crate) fn from_whole(recording: WholeRecording, within: Span) -> Result<Self, DayError> {
-        let WholeRecording { base: recorded, policy, peak_periods } = recording;
-        let policy = policy.ok_or(DayError::NoPolicy)?;
+    pub fn new(mut recorded: Recorded, within: Span) -> Result<Self, DayError> {
+        let policy = recorded.policy.take().ok_or(DayError::NoPolicy)?;
         let mut kinds: BTreeMap<Kind, Vec<ContactRecord>> = BTreeMap::new();
         for contact in recorded.contacts.iter().filter(|contact| asked(contact)) {
             let weight = recorded.weights.get(&contact.account).copied().unwrap_or(1);
@@ -186,11 +181,11 @@ impl Day {
         if !fitted.classes.iter().any(|class| class.handle.is_some()) {
             return Err(DayError::NoHandleTimes);
         }
-        Ok(Self { recorded, policy, released_policy: OnceLock::new(), peak_periods, fitted, kinds, origin, length_ms, within })
+        Ok(Self { recorded, policy, fitted, kinds, origin, length_ms, within })
     }
 
     /// The policy by which the record came about.
-    pub(crate) fn whole_policy(&self) -> &WholePolicy {
+    pub fn policy(&self) -> &WholePolicy {
         &self.policy
     }
 
@@ -225,18 +220,14 @@ impl Day {
         }
     }
 
-    /// The day as a scenario for this policy; `policy_text` is named by whoever has one. A policy that lacks a queue or class
-    /// of the record is refused when the scenario is set up.
-    pub(crate) fn whole_scenario(&self, policy: &WholePolicy) -> WholeScenario {
-        let mut scenario = WholeScenario::from(self.base(policy.base()));
-        // A plan that this policy does not have stays off.
+    /// When peak plans were on. A plan that this policy does not have stays off.
+    fn peak_periods(&self, policy: &WholePolicy) -> Vec<PeakPeriod> {
         let period = |(name, from, until): &(ReasonName, Timestamp, Timestamp)| {
             let plan = policy.peak_plans().iter().find(|plan| ReasonName::of(&plan.name) == *name)?;
             let [from, until] = [from, until].map(|at| at.0.saturating_sub(self.origin.0).min(self.length_ms));
             (from < until).then(|| PeakPeriod::new(&plan.name, span_ms(from), span_ms(until - from)))
         };
-        scenario.set_peak_periods(self.peak_periods.iter().filter_map(period).collect());
-        scenario
+        self.recorded.peak_periods.iter().filter_map(period).collect()
     }
 
     /// A `[plan]` that only gives the day its date, by which opening hours apply.
@@ -245,12 +236,11 @@ impl Day {
         serde_json::from_value(json!({ "begins": epoch.later((self.origin.0 / 1_000) as i64)? })).ok()
     }
 
-    fn base(&self, policy: &Policy) -> Scenario {
+    /// The day as a scenario for this policy; `policy_text` is named by whoever has one. A policy that lacks a queue or class
+    /// of the record is refused when the scenario is set up.
+    pub fn scenario(&self, policy: &WholePolicy) -> Scenario {
         let slow_down = self.fitted.slow_down.as_ref();
-        let channel = slow_down.map(|curve| Channel {
-            name: CHANNEL.to_owned(),
-            slow_down: curve.levels.iter().map(|level| level.slower.value).collect(),
-        });
+        let channel = slow_down.map(|curve| Channel::new(CHANNEL, curve.levels.iter().map(|level| level.slower.value).collect()));
         Scenario {
             name: "the recorded day".to_owned(),
             about: "arrivals and readiness as recorded; patience and handle times fitted".to_owned(),
@@ -266,10 +256,13 @@ impl Day {
             replications: 100,
             seed: 1,
             demand: self.kinds.iter().enumerate().map(|(i, (kind, contacts))| self.demand(i, kind, contacts)).collect(),
-            group: self.groups(policy),
+            group: self.groups(policy.base()),
             ai: Vec::new(),
             channel: channel.into_iter().collect(),
-            plan: self.dated().filter(|_| !policy.hours.is_empty()),
+            peak_periods: self.peak_periods(policy),
+            campaigns: Vec::new(),
+            pauses: None,
+            plan: self.dated().filter(|_| !policy.base().hours.is_empty()),
             fairness: None,
         }
     }
@@ -316,6 +309,9 @@ impl Day {
             repeat: None,
             transfer: None,
             callback: None,
+            turns: None,
+            reply_after: None,
+            email: false,
         }
     }
 
@@ -412,6 +408,7 @@ impl Day {
             by_demand: Vec::new(),
             fairness: Vec::new(),
             waits: Vec::new(),
+            campaigns: Vec::new(),
         }
     }
 

@@ -9,51 +9,12 @@ pub use crate::by_agent::{
 };
 pub use crate::staff::described::{Pooled, staff_described, staff_log};
 pub use crate::tune::fluid::{FluidBound, fluid_bound};
-pub use crate::whole_outcome::WholeOutcome;
 pub use crate::work::{DEADLINE_MIN_S, Work};
 
 /// Agents' levels, learned from a call log.
 pub mod levels {
     pub use crate::levels::{AgentRow, AiContact, AiRow, Change, Evaluation, Levels, Options, Proposal, Verdict};
     pub use crate::levels::{as_json, propose, write_into};
-}
-
-use crate::compare::{CompareError, Comparison, Contender, Question};
-use crate::day::{Day, DayError};
-use tidegate_core::policy::WholePolicy;
-use tidegate_sim::internal::WholeRecording;
-use tidegate_sim::internal::campaigns::CampaignReport;
-use tidegate_sim::run::Crew;
-use tidegate_sim::scenario::{Span, WholeScenario};
-
-/// A comparison, and each contender's campaigns. Campaigns without inbound contacts are compared but not ranked.
-///
-/// # Errors
-/// [`CompareError`].
-pub fn compare_with_campaigns(
-    contenders: &[Contender],
-    question: &Question,
-    crew: &dyn Crew,
-) -> Result<(Comparison, Vec<Vec<CampaignReport>>), CompareError> {
-    crate::compare::with_campaigns(contenders, question, crew)
-}
-
-/// A recorded day with its whole policy and its peak periods. `within` is the threshold of its service levels.
-///
-/// # Errors
-/// [`DayError`].
-pub fn recorded_day(recording: WholeRecording, within: Span) -> Result<Day, DayError> {
-    Day::from_whole(recording, within)
-}
-
-/// The policy that was active last on that day.
-pub fn recorded_policy(day: &Day) -> &WholePolicy {
-    day.whole_policy()
-}
-
-/// The day as a scenario for this policy.
-pub fn recorded_scenario(day: &Day, policy: &WholePolicy) -> WholeScenario {
-    day.whole_scenario(policy)
 }
 
 /// Adds a property to an iCalendar text, with its value escaped and its line folded.

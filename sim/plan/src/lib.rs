@@ -26,7 +26,6 @@ mod minimum;
 mod coming;
 mod thumb;
 mod trial;
-mod whole_outcome;
 
 mod choice;
 mod judge;
@@ -41,7 +40,6 @@ mod by_agent;
 mod levels;
 mod work;
 
-mod compat;
 #[doc(hidden)]
 pub mod internal;
 
@@ -61,7 +59,6 @@ pub mod compare;
 pub mod day;
 pub mod tune;
 
-pub use compat::{Question, plan};
 pub use opening::OpeningHours;
 pub use plan::{CELLS_MAX, Effort, PlanError, Stage};
 pub use planned::{Compared, GroupPlan, Held, Planned, PoolPlan, Standing, worst};

@@ -280,6 +280,7 @@ mod tests {
             by_demand: Vec::new(),
             fairness: Vec::new(),
             waits: Vec::new(),
+            campaigns: Vec::new(),
         }
     }
 

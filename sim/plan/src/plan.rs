@@ -134,7 +134,7 @@ impl Planner<'_> {
 
 /// The plan under these options, and its highest occupancy where there is a cap.
 pub(crate) fn requirement(planner: &Planner<'_>, options: &Options) -> Result<(Planned, Option<Occupancy>), PlanError> {
-    let scenario = planner.scenario.base();
+    let scenario = planner.scenario;
     let plan = scenario.plan.as_ref().filter(|plan| !plan.target.is_empty()).ok_or(PlanError::NoTarget)?;
     if scenario.group.is_empty() {
         return Err(PlanError::NoGroup);
@@ -182,7 +182,7 @@ impl Work<'_> {
     fn run(&mut self) -> Result<(Planned, Verdict), Halt> {
         self.watch(Stage::Load);
         let coming = self.see()?;
-        self.trial.levers.require(self.min_agents, self.planner.scenario.base(), self.planner.policy, &coming.offered);
+        self.trial.levers.require(self.min_agents, self.planner.scenario, self.planner.policy, &coming.offered);
         self.watch(Stage::Rules);
         let (start, rules) = rules(&self.trial, &coming, &self.plan.target);
         let (rough, mut search, mut best) = self.searches(&coming, &start)?;
@@ -290,9 +290,8 @@ impl Work<'_> {
         let each = self.goals.iter().zip(&seen.sums).filter(|(goal, _)| goal.target.is_some());
         let wanted = each.map(|(goal, sums)| {
             let contacts = sums.y as f64 / sums.n as f64;
-            let day_ms = |day: &std::ops::Range<usize>| day.len() as f64 * self.planner.scenario.base().grid.ms();
-            let of_day =
-                goal.day.as_ref().map_or(1.0, |day| (self.planner.scenario.base().length.ms() / day_ms(day)).sqrt().min(7.0));
+            let day_ms = |day: &std::ops::Range<usize>| day.len() as f64 * self.planner.scenario.grid.ms();
+            let of_day = goal.day.as_ref().map_or(1.0, |day| (self.planner.scenario.length.ms() / day_ms(day)).sqrt().min(7.0));
             let allowed = contacts * part * if goal.interval.is_some() { 7.0 } else { of_day };
             let error = goal.error(sums).unwrap_or(0.0) / allowed.max(f64::MIN_POSITIVE);
             sums.n as f64 * error * error
@@ -316,7 +315,7 @@ impl Work<'_> {
 
     /// Sees what comes, and whether every goal can be reached; goals for which nobody comes are dropped.
     fn see(&mut self) -> Result<Coming, Halt> {
-        let pilot = self.trial.part(self.planner.scenario.base().clone(), self.trial.planner.seed, 2)?;
+        let pilot = self.trial.part(self.planner.scenario.clone(), self.trial.planner.seed, 2)?;
         let offered: u64 = pilot.rows().iter().flat_map(|row| &row.demands).map(|demand| demand.counts.contacts).sum();
         let attempts: u64 = CampaignRuns::of(&pilot).replications.values().flatten().map(|campaign| campaign.attempts).sum();
         let contacts = ((offered + ATTEMPT_EFFORT * attempts) / 2).max(1);
@@ -325,7 +324,7 @@ impl Work<'_> {
         let most = (effort.judgement / contacts).clamp(32, 20_000);
         self.judged.set(((most / 4).max(16), most));
         let coming = Coming::see(&self.trial, &self.goals)?;
-        let (scenario, interval_s) = (self.planner.scenario.base(), self.trial.levers.interval.seconds());
+        let (scenario, interval_s) = (self.planner.scenario, self.trial.levers.interval.seconds());
         let waits = scenario.demand.iter().map(|demand| demand.within.unwrap_or(scenario.within).seconds());
         if coming.handle_s.iter().copied().chain(waits).all(|seconds| SETTLED * seconds <= interval_s) {
             self.trial.apart.set(1);
@@ -341,7 +340,7 @@ impl Work<'_> {
             // Few replications may be unlucky: many decide.
             let many = self.trial.play(goals, &coming.ample, self.trial.seed_for(2), self.judged.get().0)?;
             if missed(&many) {
-                let held = held(self.planner.scenario.base(), self.plan, goals, &many, 1.0 - self.plan.confidence);
+                let held = held(self.planner.scenario, self.plan, goals, &many, 1.0 - self.plan.confidence);
                 let short = |held: &Held| {
                     let target = &self.plan.target[held.target];
                     held.seen
@@ -436,7 +435,7 @@ impl Work<'_> {
         let level = |(lever, level): (usize, &f64)| levers.within(lever, (level - 1e-9).ceil().max(0.0) as u32);
         let levels: Vec<u32> = rule.levels.iter().enumerate().map(level).collect();
         let seen = self.trial.play(&self.goals, &levels, self.trial.seed_for(3), replications)?;
-        let all = held(self.planner.scenario.base(), self.plan, &self.goals, &seen, error);
+        let all = held(self.planner.scenario, self.plan, &self.goals, &seen, error);
         Ok(Compared {
             name: rule.name.into(),
             cost: levers.cost_of(&levels),
@@ -454,7 +453,7 @@ impl Work<'_> {
         fractional: Option<Vec<f64>>,
         compared: Vec<Compared>,
     ) -> Planned {
-        let (scenario, levers) = (self.planner.scenario.base(), self.trial.levers);
+        let (scenario, levers) = (self.planner.scenario, self.trial.levers);
         let fractional = fractional.unwrap_or_else(|| found.levels.iter().map(|level| f64::from(*level)).collect());
         let (agents, fractions) = (levers.staffing(&found.levels), levers.staffing(&fractional));
         let groups = agents.agents.into_iter().zip(fractions.agents).enumerate().map(|(g, (agents, fractional))| {

@@ -1,4 +1,4 @@
-//! [`Planner`]: a whole scenario and a whole policy, and the means to simulate changes to them.
+//! [`Planner`]: a scenario and a policy, and the means to simulate changes to them.
 //!
 //! Every candidate staffing is set up here, so that none is simulated without a setting that `simulate` would use.
 
@@ -6,12 +6,12 @@ use crate::{Effort, Stage};
 use tidegate_core::policy::WholePolicy;
 use tidegate_sim::floor::{Setup, SetupError};
 use tidegate_sim::run::Crew;
-use tidegate_sim::scenario::{Scenario, WholeScenario};
+use tidegate_sim::scenario::Scenario;
 
 /// Plans staffing and shifts, and scores rosters, for a scenario that has a `[plan]`.
 #[derive(Clone, Copy)]
 pub struct Planner<'a> {
-    pub(crate) scenario: &'a WholeScenario,
+    pub(crate) scenario: &'a Scenario,
     pub(crate) policy: &'a WholePolicy,
     pub(crate) crew: &'a dyn Crew,
     pub(crate) seed: u64,
@@ -23,14 +23,14 @@ pub struct Planner<'a> {
 
 impl<'a> Planner<'a> {
     /// A planner with the scenario's seed and replications. `crew` runs the replications.
-    pub fn new(scenario: &'a WholeScenario, policy: &'a WholePolicy, crew: &'a dyn Crew) -> Self {
-        let (seed, replications) = (scenario.base().seed, scenario.base().replications.into());
+    pub fn new(scenario: &'a Scenario, policy: &'a WholePolicy, crew: &'a dyn Crew) -> Self {
+        let (seed, replications) = (scenario.seed, scenario.replications.into());
         Self { scenario, policy, crew, seed, effort: Effort::default(), replications, watch: &|_, _| {} }
     }
 
     /// The planner of a scenario that is ready to simulate.
     pub fn of(setup: &'a Setup, crew: &'a dyn Crew) -> Self {
-        Self::new(setup.whole_scenario(), setup.whole_policy(), crew)
+        Self::new(setup.scenario(), setup.policy(), crew)
     }
 
     /// The same with another seed.
@@ -51,8 +51,8 @@ impl<'a> Planner<'a> {
         Self { watch, ..self }
     }
 
-    /// Sets up a changed copy of the scenario's base.
+    /// Sets up a changed copy of the scenario.
     pub(crate) fn setup(&self, staffed: Scenario) -> Result<Setup, SetupError> {
-        Setup::from_whole(self.scenario.with_base(staffed), "", "", self.policy.clone())
+        Setup::with_policy(staffed, "", "", self.policy.clone())
     }
 }

@@ -2,8 +2,6 @@
 //!
 //! [`Planner::solve`] is what `tidegate plan` runs. [`Options`] holds what a scenario file does not say.
 
-pub use crate::compat::solve;
-
 use crate::goal::{Goal, Seen};
 use crate::roster::rules::Rules;
 use crate::roster::{self, Checks, Contract, Repaired, RosterError, Share};
@@ -12,7 +10,7 @@ use crate::{PlanError, Planned, Planner, Staffing, Stage, Standing};
 use serde::Serialize;
 use thiserror::Error;
 use tidegate_sim::run::{Figure, PairSums};
-use tidegate_sim::scenario::{Scenario, ShiftRule, Shrinkage, ShrinkageCode, WholeScenario};
+use tidegate_sim::scenario::{Scenario, ShiftRule, Shrinkage, ShrinkageCode};
 
 /// Settings beside the scenario.
 #[derive(Clone, Debug, PartialEq)]
@@ -87,11 +85,9 @@ pub struct Solution {
     /// Working-time rules that the roster does not keep, with the cause. Only minimum hours can be among them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub breaches: Vec<String>,
-    /// [`Self::whole_staffed`] as a released scenario, which has no peak periods.
+    /// The scenario with the shifts, or else with the required agents.
     #[serde(skip)]
     pub staffed: Scenario,
-    #[serde(skip)]
-    whole_staffed: WholeScenario,
 }
 
 /// The requirement with shrinkage added.
@@ -202,8 +198,8 @@ impl Planner<'_> {
     /// # Errors
     /// [`SolveError`]. Shifts that miss the targets are a solution that does not hold, with the cause of each gap.
     pub fn solve(&self, options: &Options) -> Result<Solution, SolveError> {
-        let whole = self.scenario.with_base(options.apply(self.scenario.base())?);
-        let (planner, scenario) = (Planner { scenario: &whole, ..*self }, whole.base());
+        let scenario = &options.apply(self.scenario)?;
+        let planner = Planner { scenario, ..*self };
         // Shift rules that cannot be planned are refused before the search.
         let with_shifts = match shifts::check(scenario, options) {
             Ok(()) => true,
@@ -213,7 +209,7 @@ impl Planner<'_> {
             Err(error) => return Err(RosterError::Shifts(error).into()),
         };
         let (plan, occupancy) = crate::plan::requirement(&planner, options)?;
-        let staffed = whole.with_base(plan.on(scenario));
+        let staffed = plan.on(scenario);
         let mut solution = Solution::new(scenario, plan, staffed, Checks { occupancy, unanswered: 0.0 }, options);
         if with_shifts {
             solution.add_shifts(&planner, options)?;
@@ -224,12 +220,11 @@ impl Planner<'_> {
 
 impl Solution {
     /// A solution without shifts.
-    pub(crate) fn new(scenario: &Scenario, plan: Planned, staffed: WholeScenario, checks: Checks, options: &Options) -> Self {
+    pub(crate) fn new(scenario: &Scenario, plan: Planned, staffed: Scenario, checks: Checks, options: &Options) -> Self {
         Self {
             holds: plan.standing == Standing::Shown,
             workforce: Workforce::new(scenario, &plan, options.fte_hours),
-            staffed: staffed.to_released(),
-            whole_staffed: staffed,
+            staffed,
             plan,
             checks,
             shifts: None,
@@ -238,25 +233,19 @@ impl Solution {
         }
     }
 
-    /// The scenario with the shifts, or else with the required agents.
-    pub const fn whole_staffed(&self) -> &WholeScenario {
-        &self.whole_staffed
-    }
-
     fn add_shifts(&mut self, planner: &Planner<'_>, options: &Options) -> Result<(), RosterError> {
-        let whole = planner.scenario.with_base(self.plan.slotted(planner.scenario.base()));
-        let scenario = whole.base();
-        let planner = Planner { scenario: &whole, replications: scenario.replications.into(), ..*planner };
+        let scenario = &self.plan.slotted(planner.scenario);
+        let planner = Planner { scenario, replications: scenario.replications.into(), ..*planner };
         let Staffing { interval, agents } = self.plan.staffing();
         let need = Staffing { interval, agents: agents.into_iter().map(|of| of.into_iter().map(f64::from).collect()).collect() };
         (planner.watch)(Stage::Judgement(1), 32 * planner.replications);
-        let (made, checks) = roster::repair_with(&planner, &need, options)?;
-        self.breaches = made.roster.breaches_with(scenario, options);
+        let (made, checks) = roster::repair(&planner, &need, options)?;
+        self.breaches = made.roster.breaches(scenario, options);
         self.holds = made.scored.holds && self.breaches.is_empty() && self.plan.standing != Standing::Stopped;
         let failed = if planner.crew.stopped() { Standing::Stopped } else { Standing::NotShown };
         self.plan = Planned { standing: if self.holds { Standing::Shown } else { failed }, ..self.plan.clone() }.sealed();
-        (self.people, self.whole_staffed) = (made.roster.shares(scenario, options), whole.with_base(made.roster.on(scenario)));
-        self.staffed = self.whole_staffed.to_released();
+        self.people = made.roster.shares(scenario, options);
+        self.staffed = made.roster.on(scenario);
         (self.shifts, self.checks) = (Some(made), checks);
         Ok(())
     }

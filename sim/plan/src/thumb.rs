@@ -63,7 +63,7 @@ pub(crate) fn rules(trial: &Trial<'_>, coming: &Coming, targets: &[Target]) -> (
     };
     let given = || {
         let mut levels = empty();
-        for (g, group) in trial.planner.scenario.base().group.iter().enumerate() {
+        for (g, group) in trial.planner.scenario.group.iter().enumerate() {
             for interval in 0..levers.intervals {
                 let from = interval as f64 * levers.interval.ms();
                 let at_work = at_work(&group.staffing, from, from + levers.interval.ms());
@@ -83,7 +83,7 @@ pub(crate) fn rules(trial: &Trial<'_>, coming: &Coming, targets: &[Target]) -> (
 
 /// A further start for the search, and no rule to compare with: the agents of `pooled`, all in the cheapest group that serves every demand.
 pub(crate) fn generalists(trial: &Trial<'_>, pooled: &Rule) -> Option<Rule> {
-    let (scenario, levers) = (trial.planner.scenario.base(), trial.levers);
+    let (scenario, levers) = (trial.planner.scenario, trial.levers);
     let serves_all = |g: &usize| scenario.demand.iter().all(|demand| serves(trial.planner.policy, &scenario.group[*g], demand));
     let mut levels = pooled.levels.clone();
     for interval in 0..levers.intervals {
@@ -98,7 +98,7 @@ pub(crate) fn generalists(trial: &Trial<'_>, pooled: &Rule) -> Option<Rule> {
 
 /// What the formula is asked for: the demand's own targets, else those of all contacts.
 pub(crate) fn aims(trial: &Trial<'_>, targets: &[Target], demand: Option<usize>) -> Vec<Aim> {
-    let scenario = trial.planner.scenario.base();
+    let scenario = trial.planner.scenario;
     let name = demand.map(|d| &scenario.demand[d].name);
     let own: Vec<&Target> = targets.iter().filter(|target| name.is_some() && target.demand.as_ref() == name).collect();
     let of_all = || targets.iter().filter(|target| target.demand.is_none() || demand.is_none()).collect();

@@ -71,7 +71,7 @@ impl Trial<'_> {
 
     /// What a plan's levels give.
     pub(crate) fn play(&self, goals: &[Goal], levels: &[u32], seed: u64, replications: u64) -> Result<Seen, Halt> {
-        let run = self.run(goals, self.levers.on(self.planner.scenario.base(), levels), seed, 0..replications)?;
+        let run = self.run(goals, self.levers.on(self.planner.scenario, levels), seed, 0..replications)?;
         Ok(Seen::new(goals, self.levers, &run))
     }
 
@@ -81,8 +81,7 @@ impl Trial<'_> {
         let kept = kept.entry(levels.to_vec()).or_default();
         let (had, mut seen) = kept.range(..=replications).next_back().map(|(had, seen)| (*had, seen.clone())).unwrap_or_default();
         if had < replications {
-            let run =
-                self.run(goals, self.levers.on(self.planner.scenario.base(), levels), self.planner.seed, had..replications)?;
+            let run = self.run(goals, self.levers.on(self.planner.scenario, levels), self.planner.seed, had..replications)?;
             seen.extend(had, &Seen::new(goals, self.levers, &run), replications - had);
             kept.insert(replications, seen.clone());
         }

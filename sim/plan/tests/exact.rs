@@ -4,7 +4,7 @@
 //! program that shares no code with this one; at 4 and 7 agents it gives the values that `sim/tests/floor/exact.rs` holds the floor to.
 
 use std::cell::Cell;
-use tidegate_plan::{Effort, PlanError, Planned, Question, Standing, plan};
+use tidegate_plan::{Effort, PlanError, Planned, Planner, Standing};
 use tidegate_sim::erlang::{Agents, Demand, Formula, Patience, ServiceLevelKind, Target, Waiting, agents_for};
 use tidegate_sim::floor::Setup;
 use tidegate_sim::run::{Alone, Crew, Part};
@@ -20,7 +20,7 @@ fn planned_by(crew: &dyn Crew, effort: Effort, text: &str) -> Result<Planned, Pl
     let scenario = parse("test.toml", text).unwrap_or_else(|errors| panic!("{errors}"));
     let policy = scenario.policy_text.clone().expect("the policy is inside");
     let setup = Setup::new(scenario, "test.toml", text, "policy", &policy).unwrap_or_else(|error| panic!("{error}"));
-    plan(&Question { scenario: setup.scenario(), policy: setup.policy(), crew, seed: 1, effort, watch: &|_, _| {} })
+    Planner::of(&setup, crew).with_seed(1).with_effort(effort).plan()
 }
 
 fn pool(more: &str) -> String {

@@ -9,7 +9,7 @@
 //! morning and a midnight with a fortieth of the customers.
 
 use tidegate_plan::apart::{Question as Why, paid, replications, take_each_apart};
-use tidegate_plan::{Effort, Planned, Question, Standing, plan};
+use tidegate_plan::{Effort, Planned, Planner, Standing};
 use tidegate_sim::floor::{Replication, Setup};
 use tidegate_sim::output::student::t_quantile;
 use tidegate_sim::run::{Alone, RunConfig, simulate};
@@ -40,11 +40,10 @@ fn example(name: &str, change: impl Fn(&mut Scenario)) -> Setup {
 }
 
 fn check(setup: &Setup, played: Played) {
-    let (scenario, policy) = (setup.scenario(), setup.policy());
+    let scenario = setup.scenario();
     let name = &scenario.name;
     let watch = |stage, left| println!("{name}: {stage:?}, {left} replications left at most");
-    let planned = plan(&Question { scenario, policy, crew: &Alone, seed: scenario.seed, effort: played.effort, watch: &watch })
-        .expect("a plan");
+    let planned = Planner::of(setup, &Alone).with_effort(played.effort).with_progress(&watch).plan().expect("a plan");
     println!("{name}: cost {}, {} replications", planned.cost, planned.replications);
     for group in &planned.groups {
         println!("  {} {:?}\n  {:.2?}", group.name, group.agents, group.fractional);
@@ -82,8 +81,7 @@ fn surplus(scenario: &Scenario, target: &Target, row: &Replication) -> f64 {
 /// Every target holds with the stated confidence before customers that neither search nor judgement has seen.
 fn holds_again(setup: &Setup, planned: &Planned) {
     let scenario = setup.scenario();
-    let again =
-        Setup::with_policy(planned.on(scenario), &scenario.name, "", setup.policy().clone()).expect("the staffed scenario runs");
+    let again = setup.with_scenario(planned.on(scenario)).expect("the staffed scenario runs");
     let targets = &scenario.plan.as_ref().expect("a plan is asked for").target;
     let (mut rows, mut look): (Vec<Replication>, f64) = (Vec::new(), 1.0);
     loop {
@@ -173,10 +171,8 @@ mod nightly {
                 arrivals.rate = arrivals.rate.map(|rate| format!("{}/s", rate.in_a_second() / 10.0).parse().expect("a rate"));
             }
         });
-        let (scenario, policy) = (night.scenario(), night.policy());
         let effort = Effort { judgement: 4_000_000, ..QUICK.effort };
-        let question = Question { scenario, policy, crew: &Alone, seed: scenario.seed, effort, watch: &|_, _| {} };
-        let planned = plan(&question).expect("a plan");
+        let planned = Planner::of(&night, &Alone).with_effort(effort).plan().expect("a plan");
         println!("{:?}, cost {}", planned.pools, planned.cost);
         assert!(planned.pools[0].slots <= 60, "{:?}", planned.pools);
     }

@@ -11,16 +11,15 @@ use tidegate_model::record::{ContactRecord, Exit};
 use tidegate_model::{
     AccountId, ClassName, ContactId, ConversationId, CustomerId, Millis, QueueName, ReasonName, SeatId, Seq, TenantId, Timestamp,
 };
-use tidegate_plan::internal::{recorded_day, recorded_policy, recorded_scenario};
+use tidegate_plan::day::Day;
 use tidegate_plan::merit::Goal;
 use tidegate_plan::roster::{Duty, Person, Roster};
 use tidegate_plan::solve::Options;
-use tidegate_plan::tune::{AS_GIVEN, Tuning, rewrite_whole, tune, tune_whole};
-use tidegate_plan::{Effort, PlanError, Planner, Question, Staffing, apart, plan};
+use tidegate_plan::tune::{AS_GIVEN, Tuning, rewrite, tune};
+use tidegate_plan::{Effort, PlanError, Planner, Staffing, apart};
 use tidegate_sim::floor::{Replication, Setup};
-use tidegate_sim::internal::WholeRecording;
 use tidegate_sim::run::{Alone, Crew, Outcome, Part, RunConfig, simulate};
-use tidegate_sim::scenario::{Span, WholeScenario, parse};
+use tidegate_sim::scenario::{Scenario, Span, parse};
 use tidegate_sim::twin::{Recorder, ReplayReport, SignedIn, Witness};
 
 const SEEDS: u64 = 16;
@@ -36,7 +35,7 @@ fn ok<T>(result: Result<T, impl Display>) -> T {
 
 /// Reads two files as `simulate` does.
 fn read(scenario: &str, policy: &str) -> Setup {
-    ok(Setup::from_policy_text(ok(WholeScenario::parse("scenario", scenario)), "scenario", scenario, "policy", policy))
+    ok(Setup::new(ok(parse("scenario", scenario)), "scenario", scenario, "policy", policy))
 }
 
 fn samples() -> impl Iterator<Item = (u64, String, Setup)> {
@@ -98,40 +97,24 @@ fn tuning(seed: u64) -> Tuning {
 #[test]
 fn tune_and_plan_count_on_a_peak_plan() {
     let setup = overload();
-    let tuned = ok(tune_whole(setup.whole_scenario(), setup.whole_policy(), &tuning(1), &Alone));
-    let with = tuned.finals().policies[0].all.service_level.mean.expect("a service level");
+    let tuned = ok(tune(setup.scenario(), setup.policy(), &tuning(1), &Alone));
+    let with = tuned.finals.policies[0].all.service_level.mean.expect("a service level");
     let planned = ok(Planner::of(&setup, &Alone).with_effort(LITTLE).plan());
     assert!(with > 0.6 && planned.groups[1].agents[0] > 0, "{with}, {planned:?}");
 
-    // The released structs have no place for the plan.
-    let (scenario, policy) = (setup.scenario(), setup.policy());
-    let without =
-        ok(tune(scenario, policy, &tuning(1), &Alone)).finals.policies[0].all.service_level.mean.expect("a service level");
-    let refused = plan(&Question { scenario, policy, crew: &Alone, seed: 1, effort: LITTLE, watch: &|_, _| {} });
+    let setup = ok(setup.with_scenario(Scenario { peak_periods: Vec::new(), ..setup.scenario().clone() }));
+    let tuned = ok(tune(setup.scenario(), setup.policy(), &tuning(1), &Alone));
+    let without = tuned.finals.policies[0].all.service_level.mean.expect("a service level");
+    let refused = Planner::of(&setup, &Alone).with_effort(LITTLE).plan();
     assert!(without < 0.2 && matches!(refused, Err(PlanError::Unreachable { .. })), "{without}, {refused:?}");
 }
 
 #[test]
-fn a_scenario_is_written_and_converted_without_loss() {
-    for (seed, policy, setup) in samples() {
-        let (whole, text) = (setup.whole_scenario(), sample_scenario(seed));
-        assert!(whole.base().channel.len() == 2, "seed {seed}: only real channels");
-        assert_eq!(ok(WholeScenario::parse("written", &ok(whole.to_toml()))), *whole, "seed {seed}");
-        assert_eq!(ok(serde_json::from_str::<WholeScenario>(&ok(serde_json::to_string(whole)))), *whole, "seed {seed}");
-
-        let released = ok(parse("scenario", &text));
-        assert_eq!(ok(WholeScenario::from(released.clone()).to_toml()), ok(released.to_toml()), "seed {seed}");
-        let again = ok(Setup::new(released, "scenario", &text, "policy", &policy));
-        assert_eq!((again.whole_scenario(), again.whole_policy()), (whole, setup.whole_policy()), "seed {seed}");
-        let by_parts =
-            ok(Setup::with_policy(setup.scenario().clone(), "", "", setup.policy().clone())).with_options(setup.options());
-        let by_parts = ok(by_parts.with_peak_plans(setup.peak_plans().to_vec(), setup.peak_periods().to_vec()));
-        // The released parts have no place for turns or campaigns.
-        let mut single = whole.clone();
-        single.set_turns("support", None);
-        tidegate_sim::internal::campaigns::set_campaigns(&mut single, Vec::new());
-        let single = ok(Setup::from_whole(single, "", "", setup.whole_policy().clone()));
-        assert_eq!(run(&by_parts, seed, 1).digest, run(&single, seed, 1).digest, "seed {seed}");
+fn a_scenario_is_written_without_loss() {
+    for (seed, _, setup) in samples() {
+        let scenario = setup.scenario();
+        assert_eq!(ok(parse("written", &ok(scenario.to_toml()))), *scenario, "seed {seed}");
+        assert_eq!(ok(serde_json::from_str::<Scenario>(&ok(serde_json::to_string(scenario)))), *scenario, "seed {seed}");
     }
 }
 
@@ -148,15 +131,17 @@ fn plan_begins_with_the_run_that_simulate_gives() {
 
 #[test]
 fn planned_shifts_are_written_as_they_were_simulated() {
-    let has_all = |whole: &WholeScenario| {
-        whole.has_trunks() && !whole.peak_periods().is_empty() && !whole.preferred_agents("accounts").is_empty()
+    let has_all = |scenario: &Scenario| {
+        scenario.has_trunks()
+            && !scenario.peak_periods.is_empty()
+            && scenario.channel.iter().any(|channel| !channel.preferred_agents.is_empty())
     };
-    let (seed, policy, _) = samples().find(|(.., setup)| has_all(setup.whole_scenario())).expect("a sample with these settings");
+    let (seed, policy, _) = samples().find(|(.., setup)| has_all(setup.scenario())).expect("a sample with these settings");
     let setup = read(&format!("{}shift = [{{ name = 'all', lasts = '20min' }}]", sample_scenario(seed)), &policy);
     let solution = ok(Planner::of(&setup, &Alone).with_effort(LITTLE).solve(&Options::default()));
     let scored = &solution.shifts.as_ref().expect("shifts").scored;
-    let written = read(&ok(solution.whole_staffed().to_toml()), &policy).by_demand();
-    assert_eq!(written.whole_scenario().peak_periods(), setup.whole_scenario().peak_periods());
+    let written = read(&ok(solution.staffed.to_toml()), &policy).by_demand();
+    assert_eq!(written.scenario().peak_periods, setup.scenario().peak_periods);
     assert_eq!(run(&written, scored.seed, scored.replications).digest, scored.digest, "seed {seed}");
 }
 
@@ -166,19 +151,16 @@ fn rosters_and_extra_agents_are_judged_by_the_runs_that_simulate_gives() {
         |n: usize| Person { name: n.to_string(), group: n % 2, duties: vec![Duty { from_s: 0, until_s: 1_200, away: Vec::new() }] };
     let roster = Roster { people: (0..6).map(person).collect() };
     for (seed, policy, setup) in samples() {
-        let (whole, planner) = (setup.whole_scenario(), Planner::of(&setup, &Alone).with_seed(seed));
-        let written = |base| read(&ok(whole.with_base(base).to_toml()), &policy);
+        let given = setup.scenario();
+        let planner = Planner::of(&setup, &Alone).with_seed(seed);
+        let written = |scenario: Scenario| read(&ok(scenario.to_toml()), &policy);
         let (scored, _) = ok(planner.score(&roster, &Options::default()));
-        assert_eq!(
-            run(&written(roster.on(whole.base())).by_demand(), seed, scored.replications).digest,
-            scored.digest,
-            "seed {seed}"
-        );
+        assert_eq!(run(&written(roster.on(given)).by_demand(), seed, scored.replications).digest, scored.digest, "seed {seed}");
 
         // The curve of a group begins at two agents fewer, and the half-width of two differences is t × their distance / 2.
-        let staff = |agents: u32| Staffing { interval: whole.base().length, agents: vec![vec![agents], vec![3]] };
+        let staff = |agents: u32| Staffing { interval: given.length, agents: vec![vec![agents], vec![3]] };
         let in_time = |agents: u32| -> Vec<f64> {
-            let setup = written(staff(agents).on(whole.base()));
+            let setup = written(staff(agents).on(given));
             let rows = (0..2).map(|number| setup.replicate(seed, number, false, &mut setup.tallies()));
             rows.map(|row| row.series.iter().map(|interval| interval.served_within as f64).sum()).collect()
         };
@@ -192,15 +174,15 @@ fn rosters_and_extra_agents_are_judged_by_the_runs_that_simulate_gives() {
 #[test]
 fn tune_compares_the_given_policy_and_writes_the_one_that_it_simulated() {
     for (seed, text, setup) in samples().take(8) {
-        let tuned = ok(tune_whole(setup.whole_scenario(), setup.whole_policy(), &tuning(seed), &Alone));
+        let tuned = ok(tune(setup.scenario(), setup.policy(), &tuning(seed), &Alone));
         let digest = |setup: &Setup| run(setup, seed + 2, 2).digest;
-        let finals = &tuned.finals().policies;
+        let finals = &tuned.finals.policies;
         assert_eq!(
             finals.iter().find(|one| one.name == AS_GIVEN).map(|one| one.digest.clone()),
             Some(digest(&setup)),
             "seed {seed}"
         );
-        let written = digest(&read(&sample_scenario(seed), &ok(rewrite_whole("policy", &text, tuned.policy(), &[]))));
+        let written = digest(&read(&sample_scenario(seed), &ok(rewrite("policy", &text, &tuned.policy, &[]))));
         assert!(finals.iter().any(|one| one.digest == written), "seed {seed}");
     }
 }
@@ -208,8 +190,8 @@ fn tune_compares_the_given_policy_and_writes_the_one_that_it_simulated() {
 #[test]
 fn the_breakdown_of_a_requirement_counts_on_a_peak_plan() {
     let setup = overload();
-    let targets = setup.whole_scenario().base().plan.clone().expect("a plan").target;
-    let people = apart::rostered(setup.whole_scenario().base());
+    let targets = setup.scenario().plan.clone().expect("a plan").target;
+    let people = apart::rostered(setup.scenario());
     let question =
         apart::Question { setup: &setup, people, targets, span: None, group: None, order: None, replications: 16, seed: 1 };
     // Without the plan only a quarter of the agents get contacts, so the load of eight would need over 32.
@@ -247,18 +229,18 @@ fn a_recorded_day_keeps_its_policy_its_date_and_its_peak_periods() {
         for (second, input) in [(0, activate), (60, switch(600)), (300, switch(0)), (900, switch(120)), (3_600, Input::Tick)] {
             recorder.entry(&Entry { seq: Seq(second + 1), at: at(second), tenant: TenantId(1), input });
         }
-        let mut recording = WholeRecording::by_tenant(recorder, &ReplayReport::default()).remove(&TenantId(1)).expect("a tenant");
-        recording.base.contacts = (1..100).map(contact).collect();
-        recording.base.agents.insert(SeatId(1), AgentProfile { name: "a".into(), skills: Vec::new(), units: 1, cost_ms: 0 });
-        recording.base.signed_in.push(SignedIn { seat: SeatId(1), ready: vec![(at(0), at(3_600))] });
+        let mut recording = recorder.finish(&ReplayReport::default()).remove(&TenantId(1)).expect("a tenant");
+        recording.contacts = (1..100).map(contact).collect();
+        recording.agents.insert(SeatId(1), AgentProfile { name: "a".into(), skills: Vec::new(), units: 1, cost_ms: 0 });
+        recording.signed_in.push(SignedIn { seat: SeatId(1), ready: vec![(at(0), at(3_600))] });
 
-        let day = ok(recorded_day(recording, Span::ZERO));
-        assert_eq!(*recorded_policy(&day), policy, "seed {seed}");
-        let setup = ok(Setup::from_whole(recorded_scenario(&day, &policy), "", "", policy));
-        let scenario = setup.whole_scenario();
+        let day = ok(Day::new(recording, Span::ZERO));
+        assert_eq!(*day.policy(), policy, "seed {seed}");
+        let setup = ok(Setup::with_policy(day.scenario(&policy), "", "", policy));
+        let scenario = setup.scenario();
         let periods: Vec<_> =
-            scenario.peak_periods().iter().map(|period| (period.from.whole_ms(), period.lasts.whole_ms())).collect();
+            scenario.peak_periods.iter().map(|period| (period.from.whole_ms(), period.lasts.whole_ms())).collect();
         assert_eq!(periods, [(60_000, 240_000), (900_000, 120_000)]);
-        assert_eq!(scenario.base().plan.as_ref().and_then(|plan| plan.begins).map(|begins| begins.unix_s() as u64), Some(START_S));
+        assert_eq!(scenario.plan.as_ref().and_then(|plan| plan.begins).map(|begins| begins.unix_s() as u64), Some(START_S));
     }
 }

@@ -9,7 +9,7 @@ use tidegate_sim::calibrate::{At, Ended, History, Observed, Service, Standing, c
 use tidegate_sim::floor::Setup;
 use tidegate_sim::kernel::{Mrg32k3a, Streams};
 use tidegate_sim::run::{Alone, Crew, Part, RunConfig, simulate};
-use tidegate_sim::scenario::WholeScenario;
+use tidegate_sim::scenario::parse;
 
 /// Monday, 1 March 2027, 08:00.
 const MONDAY_S: i64 = 1_803_888_000;
@@ -83,7 +83,7 @@ fn replayed(volumes: &[f64], aht_s: f64, agents: &[u32], demand: &str, chats: &[
         volumes.len() * 30,
         chats.len()
     );
-    let scenario = tidegate_sim::scenario::parse("replay", &text).expect("a scenario");
+    let scenario = parse("replay", &text).expect("a scenario");
     let setup = Setup::new(scenario, "replay", &text, "p", policy).expect("a setup");
     let part =
         simulate(&setup, &RunConfig { seed: 777, replications: 600, antithetic: false, precision: None, shard: (1, 1) }, &Alone);
@@ -293,8 +293,8 @@ fn mail_of_several_turns_is_staffed_for_all_of_them() {
         );
         let policy = "name = 'p'\ndefault_queue = 'mail'\ndefault_class = 'all'\nclass = [{ name = 'all' }]\n\
                       queue = [{ name = 'mail', async = true, assignee_wait = '10min' }]";
-        let scenario = WholeScenario::parse("s", &text).expect("a scenario");
-        let setup = Setup::from_policy_text(scenario, "s", &text, "p", policy).expect("a setup");
+        let scenario = parse("s", &text).expect("a scenario");
+        let setup = Setup::new(scenario, "s", &text, "p", policy).expect("a setup");
         let counts = (0..20).map(|number| setup.replicate(77, number, false, &mut setup.tallies()).demands[0].counts);
         let (within, offered) = counts.fold((0, 0), |sum, counts| (sum.0 + counts.served_within, sum.1 + counts.offered));
         within as f64 / offered as f64

@@ -1,23 +1,22 @@
 //! Tuning, where what is good is known: a bad policy is mended, a good one is left alone, and the same seed finds the same.
 
-use tidegate_core::policy::parse;
-use tidegate_model::policy::Policy;
+use tidegate_core::policy::WholePolicy;
 use tidegate_plan::merit::{Goal, Objective};
 use tidegate_plan::tune::{AS_GIVEN, TuneError, Tuned, Tuning, knobs, simple, tune};
 use tidegate_sim::run::Alone;
-use tidegate_sim::scenario::{Scenario, parse as parse_scenario};
+use tidegate_sim::scenario::{Scenario, parse};
 
 /// A scenario of the examples, four hours of it, with its policy.
-fn example(name: &str) -> (Scenario, Policy) {
+fn example(name: &str) -> (Scenario, WholePolicy) {
     let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples/scenarios").join(name);
     let text = std::fs::read_to_string(path).expect("the example").replace("length = \"5h\"", "length = \"3h\"");
-    let scenario = parse_scenario(name, &text).unwrap_or_else(|errors| panic!("{errors}"));
-    let policy =
-        parse(name, scenario.policy_text.as_deref().expect("the policy is inside")).unwrap_or_else(|errors| panic!("{errors}"));
+    let scenario = parse(name, &text).unwrap_or_else(|errors| panic!("{errors}"));
+    let policy = WholePolicy::parse(name, scenario.policy_text.as_deref().expect("the policy is inside"))
+        .unwrap_or_else(|errors| panic!("{errors}"));
     (scenario, policy)
 }
 
-fn tuned(scenario: &Scenario, policy: &Policy, goal: Goal) -> Tuned {
+fn tuned(scenario: &Scenario, policy: &WholePolicy, goal: Goal) -> Tuned {
     let by = Objective::from(goal);
     let tuning = Tuning { by, seed: 7, replications: 6, looks: 30, final_replications: 40, most: 200 };
     tune(scenario, policy, &tuning, &Alone).unwrap_or_else(|error| panic!("{error}"))
@@ -28,13 +27,18 @@ fn tuned(scenario: &Scenario, policy: &Policy, goal: Goal) -> Tuned {
 fn a_bad_order_is_mended_and_a_good_one_left_alone() {
     let (scenario, good) = example("n-model.toml");
     let mut bad = good.clone();
-    (bad.queues[0].weight_ms, bad.queues[1].weight_ms) = (604_800_000, 0);
+    bad.base_mut().queues[0].weight_ms = 604_800_000;
+    bad.base_mut().queues[1].weight_ms = 0;
     let mended = tuned(&scenario, &bad, Goal::Abandonment);
     let given = mended.finals.policies.iter().find(|policy| policy.name == AS_GIVEN).expect("the given one is compared");
     // Less than the best simple one, which is the first: the given one loses more.
     let more = given.less_first.expect("a difference").abandonment.ci95.expect("an interval");
     assert!(more[0] > 0.0, "{more:?}");
-    assert!(mended.policy.queues[1].weight_ms > mended.policy.queues[0].weight_ms, "{:?}", mended.policy.queues);
+    assert!(
+        mended.policy.base().queues[1].weight_ms > mended.policy.base().queues[0].weight_ms,
+        "{:?}",
+        mended.policy.base().queues
+    );
     assert_eq!(tuned(&scenario, &good, Goal::Abandonment).policy, good);
 }
 
@@ -46,7 +50,7 @@ fn what_cannot_matter_is_not_turned() {
     assert!(matches!(tune(&scenario, &policy, &tuning, &Alone), Err(TuneError::NoKnobs)));
     // Four ways to choose an agent and six strict orders of three queues, all different.
     let (_, policy) = example("w-model.toml");
-    let mut simple: Vec<Policy> = simple(&policy).into_iter().map(|(_, policy)| policy).collect();
+    let mut simple: Vec<WholePolicy> = simple(&policy).into_iter().map(|(_, policy)| policy).collect();
     simple.dedup();
     assert_eq!(simple.len(), 10);
 }

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use tidegate_exchange::internal::work_of_row;
 use tidegate_exchange::row::{IntervalRow, Label, series_names};
 use tidegate_plan::exchange::write_roster;
-use tidegate_plan::internal::{WholeOutcome, Work, staff_described, staff_log};
+use tidegate_plan::internal::{Work, staff_described, staff_log};
 use tidegate_plan::{Planner, backtest, solve, staff};
 use tidegate_sim::calibrate::scenario::ordinary_day;
 use tidegate_sim::calibrate::{DayNumber, History};
@@ -21,7 +21,7 @@ use tidegate_sim::forecast::aht::AhtModel;
 use tidegate_sim::forecast::series::written;
 use tidegate_sim::kernel::Streams;
 use tidegate_sim::run::{Crew, RunConfig, simulate};
-use tidegate_sim::scenario::{Arrivals, ClockTime, Scenario, Span, WholeScenario};
+use tidegate_sim::scenario::{Arrivals, ClockTime, Scenario, Span, parse};
 
 /// Sample paths behind a forecast's quantiles, as on the command line.
 const PATHS: usize = 1_000;
@@ -61,7 +61,7 @@ enum Operation {
     },
     CheckRoster {
         table: Hints,
-        scenario: Box<WholeScenario>,
+        scenario: Box<Scenario>,
         shrinkage: Option<f64>,
         max_occupancy: Option<f64>,
     },
@@ -74,14 +74,14 @@ enum Operation {
         name: String,
     },
     CheckScenario {
-        scenario: Box<WholeScenario>,
+        scenario: Box<Scenario>,
     },
     SetVolumes {
         table: Hints,
-        scenario: Box<WholeScenario>,
+        scenario: Box<Scenario>,
     },
     Simulate {
-        scenario: Box<WholeScenario>,
+        scenario: Box<Scenario>,
         sha256: String,
         shard: (u64, u64),
     },
@@ -89,7 +89,7 @@ enum Operation {
         shards: Vec<String>,
     },
     Plan {
-        scenario: Box<WholeScenario>,
+        scenario: Box<Scenario>,
         shrinkage: Option<f64>,
         max_occupancy: Option<f64>,
         fte_hours: f64,
@@ -159,39 +159,39 @@ pub fn run(request: &str, bytes: Vec<u8>, crew: &dyn Crew) -> Result<String> {
             with_notes(Table::new(bytes, table)?, |table| rosters::check(table, &setup(&scenario)?, &options, crew))?
         }
         Operation::ParseScenario { file, text } => {
-            serde_json::to_string(&WholeScenario::parse(&file, &text).map_err(|error| anyhow!("{error}"))?)?
+            serde_json::to_string(&parse(&file, &text).map_err(|error| anyhow!("{error}"))?)?
         }
         Operation::ReadWorkbook { file, name } => serde_json::to_string(&tables::workbook(bytes, &file, &name)?)?,
-        Operation::CheckScenario { scenario } => serde_json::to_string(setup(&scenario)?.whole_scenario())?,
+        Operation::CheckScenario { scenario } => serde_json::to_string(setup(&scenario)?.scenario())?,
         Operation::SetVolumes { table, mut scenario } => {
-            set_volumes(scenario.base_mut(), &Table::new(bytes, table)?.rows()?)?;
+            set_volumes(&mut scenario, &Table::new(bytes, table)?.rows()?)?;
             serde_json::to_string(&scenario)?
         }
         Operation::Simulate { scenario, sha256, shard } => {
             ensure!((1..=shard.1).contains(&shard.0), "there is no shard {} of {}", shard.0, shard.1);
-            let (seed, replications) = (scenario.base().seed, u64::from(scenario.base().replications));
+            let (seed, replications) = (scenario.seed, u64::from(scenario.replications));
             let setup = setup(&scenario)?;
             let part = simulate(&setup, &RunConfig { seed, replications, antithetic: false, precision: None, shard }, crew);
-            serde_json::to_string(&WholeOutcome::new(&setup, sha256, seed, false, part))?
+            serde_json::to_string(&Outcome::new(&setup, sha256, seed, false, part))?
         }
-        Operation::Merge { shards } => serde_json::to_string(&WholeOutcome::merge(
-            shards.iter().map(|shard| WholeOutcome::read(shard)).collect::<Result<_, _>>()?,
-        )?)?,
+        Operation::Merge { shards } => {
+            serde_json::to_string(&Outcome::merge(shards.iter().map(|shard| Outcome::read(shard)).collect::<Result<_, _>>()?)?)?
+        }
         Operation::Plan { scenario, shrinkage, max_occupancy, fte_hours } => {
             let (setup, mut options) = (setup(&scenario)?, solve::Options::default());
             (options.shrinkage, options.max_occupancy, options.fte_hours) = (shrinkage, max_occupancy, fte_hours);
             let solution = Planner::of(&setup, crew).solve(&options)?;
-            let roster = solution.shifts.as_ref().and_then(|made| write_roster(scenario.base(), &made.roster).ok());
-            json!({ "result": solution, "staffed": solution.whole_staffed(), "roster": roster }).to_string()
+            let roster = solution.shifts.as_ref().and_then(|made| write_roster(&scenario, &made.roster).ok());
+            json!({ "result": solution, "staffed": solution.staffed, "roster": roster }).to_string()
         }
     })
 }
 
-fn setup(scenario: &WholeScenario) -> Result<Setup> {
+fn setup(scenario: &Scenario) -> Result<Setup> {
     let text = scenario.to_toml()?;
-    let checked = WholeScenario::parse("scenario", &text).map_err(|error| anyhow!("{error}"))?;
-    let policy = checked.base().policy_text.clone().context("the scenario has no policy_text")?;
-    Setup::from_policy_text(checked, "scenario", &text, "policy_text", &policy).map_err(|error| anyhow!("{error}"))
+    let checked = parse("scenario", &text).map_err(|error| anyhow!("{error}"))?;
+    let policy = checked.policy_text.clone().context("the scenario has no policy_text")?;
+    Setup::new(checked, "scenario", &text, "policy_text", &policy).map_err(|error| anyhow!("{error}"))
 }
 
 fn erlang(queue: &Queue) -> Result<Value> {

@@ -11,8 +11,8 @@ use tidegate_sim::floor::Setup;
 use tidegate_sim::run::Crew;
 
 pub fn check(table: &mut Table, setup: &Setup, options: &Options, crew: &dyn Crew) -> Result<Value> {
-    let setup = setup.with_base(options.apply(setup.whole_scenario().base())?)?;
-    let scenario = setup.whole_scenario().base();
+    let setup = setup.with_scenario(options.apply(setup.scenario())?)?;
+    let scenario = setup.scenario();
     let mut defaults = Defaults::default();
     (defaults.offset_s, defaults.date) = roster_day(scenario);
     defaults.group = (scenario.group.len() == 1).then_some(scenario.group[0].name.clone());
@@ -22,6 +22,6 @@ pub fn check(table: &mut Table, setup: &Setup, options: &Options, crew: &dyn Cre
         anyhow!("{faults}")
     })?;
     let (scored, checks) = Planner::of(&setup, crew).score(&roster, options)?;
-    let (hours, breaches) = (roster.hours(scenario.group.len()), roster.breaches_with(scenario, options));
+    let (hours, breaches) = (roster.hours(scenario.group.len()), roster.breaches(scenario, options));
     Ok(json!({ "scored": scored, "checks": checks, "hours": hours, "breaches": breaches, "people": roster.people.len() }))
 }

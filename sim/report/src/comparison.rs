@@ -20,6 +20,8 @@ pub struct ComparisonPage<'a> {
     pub title: &'a str,
     /// The runs; the first is the one that the others are held against.
     pub comparison: &'a Comparison,
+    /// The campaigns of all that were compared.
+    pub campaigns: &'a [CampaignReport],
     /// What a search has changed of a policy's numbers, possibly nothing; none where nobody searched.
     pub changes: Option<&'a [Change]>,
     /// The language.
@@ -29,24 +31,13 @@ pub struct ComparisonPage<'a> {
 /// A table's row: one figure of all runs, each with its difference to the first.
 type Row<'a> = (Html, Unit, Vec<(&'a Figures, Option<&'a Figures>)>, Goal);
 
-/// The page with the campaigns of all that were compared.
-///
-/// # Panics
-/// When nothing is compared.
-pub fn comparison_page(page: &ComparisonPage<'_>, campaigns: &[CampaignReport]) -> String {
-    page.with(campaigns)
-}
-
 impl ComparisonPage<'_> {
     /// The file.
     ///
     /// # Panics
     /// When nothing is compared.
     pub fn to_html(&self) -> String {
-        self.with(&[])
-    }
-
-    fn with(&self, campaigns: &[CampaignReport]) -> String {
+        let campaigns = self.campaigns;
         let words = Words::new(self.language);
         let mut header = Html::tag("p", &[("class", "brand")], words.say("brand", &[]));
         header.push(Html::tag("h1", &[], Html::name(self.title)));

@@ -22,7 +22,6 @@ pub mod words;
 
 mod campaigns;
 mod comparison;
-mod compat;
 mod plan;
 mod simulation;
 
@@ -31,11 +30,3 @@ pub use page::is_page;
 pub use plan::{PlanPage, Reason};
 pub use simulation::{ReadError, ReadSimulation, SimulationPage, read_simulation};
 pub use words::Language;
-
-/// What the binary needs. It is no part of the stable API.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::comparison::comparison_page;
-    pub use crate::plan::plan_page;
-    pub use crate::simulation::{read_whole_simulation, simulation_page};
-}

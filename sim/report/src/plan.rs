@@ -12,13 +12,11 @@ use crate::page::{Page, VERSION};
 use crate::picture::{Day, Extreme, Line, Look, Step, waterfall};
 use crate::simulation::View;
 use crate::words::{Language, Words};
-use tidegate_plan::internal::WholeOutcome;
 use tidegate_plan::roster::Repaired;
 use tidegate_plan::solve::Solution;
 use tidegate_plan::{Held, Planned, Standing, worst};
-use tidegate_sim::internal::campaigns::CampaignReport;
 use tidegate_sim::run::{Figure, Outcome};
-use tidegate_sim::scenario::{Over, Scenario, WholeScenario};
+use tidegate_sim::scenario::{Over, Scenario};
 
 /// Groups of a plan that have a picture each; of more, the table alone is read.
 const PICTURES_MAX: usize = 6;
@@ -30,8 +28,8 @@ pub struct PlanPage<'a> {
     pub staffed: &'a Scenario,
     /// The plan.
     pub plan: &'a Planned,
-    /// Shifts that cover it, where there are some.
-    pub shifts: Option<&'a Repaired>,
+    /// The solution that the plan belongs to, for its FTE, occupancy, shifts and people.
+    pub solution: Option<&'a Solution>,
     /// What the requirement is made of, in agents; may be empty.
     pub reasons: &'a [Reason],
     /// The outcome of the staffed scenario.
@@ -51,30 +49,22 @@ pub struct Reason {
     pub total: bool,
 }
 
-/// The page of a solution. `proof` is the outcome of its staffed scenario.
-///
-/// # Panics
-/// When the outcome is of another scenario: their groups or demands differ in number.
-pub fn plan_page(solution: &Solution, reasons: &[Reason], proof: &WholeOutcome, language: Language) -> String {
-    let (whole, shifts) = (solution.whole_staffed(), solution.shifts.as_ref());
-    PlanPage { staffed: whole.base(), plan: &solution.plan, shifts, reasons, proof: &proof.base, language }.page(
-        whole,
-        Some(solution),
-        &proof.campaigns(),
-    )
-}
-
 impl PlanPage<'_> {
-    pub(crate) fn page(&self, scenario: &WholeScenario, solution: Option<&Solution>, campaigns: &[CampaignReport]) -> String {
+    /// The file.
+    ///
+    /// # Panics
+    /// When plan or outcome are of another scenario: their groups or demands differ in number.
+    pub fn to_html(&self) -> String {
+        let solution = self.solution;
         let (words, staffed) = (Words::new(self.language), self.staffed);
         assert_eq!(self.proof.report.demands.len(), staffed.demand.len(), "an outcome of another scenario");
         assert_eq!(self.proof.report.groups.len(), staffed.group.len(), "an outcome of another scenario");
         assert_eq!(self.plan.groups.len(), staffed.group.len(), "a plan of another scenario");
         let clock = Clock::of(staffed);
         // No command needs the file's name: the scenario that was played is the plan's, and stands in no file yet.
-        let view = View { outcome: self.proof, whole: scenario, scenario: staffed, file: "", words: &words, clock };
+        let view = View { outcome: self.proof, scenario: staffed, file: "", words: &words, clock };
         let sections = [
-            self.targets(solution, &words, clock),
+            self.targets(&words, clock),
             self.agents(&words, clock),
             solution.map(|solution| workforce(solution, &words)).unwrap_or_default(),
             self.worked(&words, clock),
@@ -84,7 +74,7 @@ impl PlanPage<'_> {
             view.summary(),
             view.day(),
             view.waits(),
-            campaigns_section(campaigns, &words),
+            campaigns_section(&self.proof.campaigns, &words),
             view.validity(None),
         ];
         Page {
@@ -97,11 +87,15 @@ impl PlanPage<'_> {
         .to_html(&words)
     }
 
+    fn shifts(&self) -> Option<&Repaired> {
+        self.solution?.shifts.as_ref()
+    }
+
     /// Whether the targets hold, and how surely.
-    fn targets(&self, solution: Option<&Solution>, words: &Words, clock: Clock) -> Html {
+    fn targets(&self, words: &Words, clock: Clock) -> Html {
         let sure = Html::text(&value(self.plan.confidence, Unit::Share, words));
-        let breaches = solution.map_or(&[][..], |solution| &solution.breaches);
-        let standing = match (self.plan.standing, self.shifts.map(|made| made.scored.holds)) {
+        let breaches = self.solution.map_or(&[][..], |solution| &solution.breaches);
+        let standing = match (self.plan.standing, self.shifts().map(|made| made.scored.holds)) {
             (Standing::Stopped, _) => "plan-stopped",
             (_, Some(false)) => "plan-shifts-not-shown",
             (_, Some(true)) if !breaches.is_empty() => "plan-breaches",
@@ -110,13 +104,13 @@ impl PlanPage<'_> {
             (Standing::NotShown, None) => "plan-not-shown",
         };
         let mut html = paragraph(Html::tag("strong", &[], words.say(standing, &[("sure", &sure)])));
-        if let Some(made) = self.shifts {
+        if let Some(made) = self.shifts() {
             let gaps = made.cover.gaps.iter().map(|gap| &gap.text);
             gaps.chain(breaches).for_each(|cause| html.push(paragraph(Html::text(cause))));
             html.push(self.held(&worst(&made.scored.targets), words.say("shifts-held", &[]), words, clock));
         }
         html.push(self.held(&self.plan.worst(), words.say("plan-held", &[]), words, clock));
-        if let Some(occupancy) = solution.and_then(|solution| solution.checks.occupancy.as_ref()) {
+        if let Some(occupancy) = self.solution.and_then(|solution| solution.checks.occupancy.as_ref()) {
             let share = |share: f64| Html::text(&value(share, Unit::Share, words));
             let (cap, highest) = (share(occupancy.cap), share(occupancy.highest.mean.unwrap_or(0.0)));
             let at = Html::text(&clock.moment(occupancy.from_s, words));
@@ -189,7 +183,7 @@ impl PlanPage<'_> {
 
     /// Shifts, as they are worked.
     fn worked(&self, words: &Words, clock: Clock) -> Html {
-        let Some(made) = self.shifts else { return Html::new() };
+        let Some(made) = self.shifts() else { return Html::new() };
         let at = |minutes: u64| clock.moment(60.0 * minutes as f64, words);
         let spell = |from: u64, lasts: u64| format!("{} – {}", at(from), clock.time(60.0 * (from + lasts) as f64));
         let rows = made.cover.shifts.iter().map(|shift| {

@@ -143,6 +143,7 @@ fn a_comparison_says_who_is_best_and_what_is_more_than_chance() {
         name: name.into(),
         config_sha256: "01".repeat(32),
         digest: "02".repeat(32),
+        campaigns: Vec::new(),
         all: Figures { service_level: figure(level, 0.01), abandonment: figure(0.1, 0.01), ..Figures::default() },
         less_first,
         demands: Vec::new(),
@@ -163,7 +164,7 @@ fn a_comparison_says_who_is_best_and_what_is_more_than_chance() {
     };
     let change = Change { field: HOSTILE.into(), from: String::new(), to: "2min".into() };
     let page = |comparison: &Comparison, changes: Option<&[Change]>, language| {
-        let page = ComparisonPage { title: HOSTILE, comparison, changes, language }.to_html();
+        let page = ComparisonPage { title: HOSTILE, comparison, campaigns: &[], changes, language }.to_html();
         outline(&page);
         assert!(!page.contains("<script"));
         page
@@ -218,7 +219,7 @@ fn a_plan_says_how_many_and_why_and_whether_it_holds() {
     let reasons =
         [reason("load", 3.2, false), reason(HOSTILE, -0.4, false), reason("chance", 1.1, false), reason("in all", 3.9, true)];
     let page = |plan: &Planned, reasons, language| {
-        PlanPage { staffed: &staffed, plan, shifts: None, reasons, proof: &proof, language }.to_html()
+        PlanPage { staffed: &staffed, plan, solution: None, reasons, proof: &proof, language }.to_html()
     };
     let shown = page(&plan, &reasons, Language::English);
     let sections = outline(&shown);

@@ -13,7 +13,7 @@ use super::{
 use crate::floor::{CampaignOutcome, Resumed, Setup, Stopped};
 use crate::report::Tally;
 use crate::scenario::campaign::{Campaign, Window};
-use crate::scenario::{Arrivals, PeakPeriod, Phase, Rate, Spread, WholeScenario};
+use crate::scenario::{Arrivals, PeakPeriod, Phase, Rate, Scenario, Spread};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_core::internal::Pacer;
@@ -67,7 +67,7 @@ impl Variant {
 
     /// The queues with steps that depend on a contact's own skills or preferred agents.
     pub(super) fn simplified_queues(&self) -> impl Iterator<Item = String> {
-        let policy = self.days[0].setup.whole_policy();
+        let policy = self.days[0].setup.policy();
         let depends = |queue: &&Queue| {
             policy.routing(&queue.name).steps.values().any(|step| step.preferred_score.is_some() || !step.relax.is_empty())
         };
@@ -103,9 +103,9 @@ impl Day {
         let now_ms = model.open.first().map_or(0, |oldest| oldest.age_ms) + 1;
         let scenario = scenario(snapshot, model, policy, &queues, &staff, now_ms);
         let invalid = |problem: String| ForecastError::Question { field: "/proposal", problem };
-        let mut scenario: WholeScenario = serde_json::from_value(scenario).map_err(|error| invalid(error.to_string()))?;
+        let mut scenario: Scenario = serde_json::from_value(scenario).map_err(|error| invalid(error.to_string()))?;
         let profiles = staff.chunk_by(is_alike).map(|group| group[0].agent.clone());
-        scenario.set_peak_periods(peak_periods(snapshot, proposal, policy, now_ms, model.traffic.accepts)?);
+        scenario.peak_periods = peak_periods(snapshot, proposal, policy, now_ms, model.traffic.accepts)?;
         let campaigns = snapshot.campaigns.iter().chain(&proposal.campaign).filter_map(|live| resumed(live, policy.base(), now_ms));
         scenario.pauses.clone_from(&snapshot.pauses);
         let pacers;
@@ -327,8 +327,8 @@ mod tests {
             let other = Proposal { policy: Some(read(tidegate_harness::sample_policy(!seed))), ..Proposal::default() };
             for (proposal, seed) in [(Proposal::default(), seed), (other, !seed)] {
                 let setup = Variant::new(&snapshot, &model, &proposal).expect("a variant").days.remove(0).setup;
-                assert_eq!(*setup.whole_policy(), played(seed), "seed {seed}");
-                let [period] = setup.whole_scenario().peak_periods() else { panic!("seed {seed}: one plan is on") };
+                assert_eq!(*setup.policy(), played(seed), "seed {seed}");
+                let [period] = setup.scenario().peak_periods else { panic!("seed {seed}: one plan is on") };
                 assert_eq!((period.name.as_str(), period.lasts.whole_ms()), ("rush", 60_000));
             }
         }

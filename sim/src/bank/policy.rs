@@ -12,8 +12,6 @@ use tidegate_model::input::ContactRequest;
 use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Requirement};
 use tidegate_model::{AccountId, ClassName, Level, QueueName, TagName};
 
-pub use crate::compat::bank_policy as policy;
-
 /// The policy's text.
 pub const POLICY_TEXT: &str = include_str!("../../assets/bank-1999/policy.toml");
 
@@ -33,7 +31,10 @@ pub const PRIORITY_CLASS: &str = "priority";
 pub const REGULAR_CLASS: &str = "regular";
 
 /// The policy, read and checked.
-pub(crate) fn whole_policy() -> Result<WholePolicy, FileFaults> {
+///
+/// # Errors
+/// Every fault of a policy file that somebody has changed.
+pub fn policy() -> Result<WholePolicy, FileFaults> {
     WholePolicy::parse(POLICY_FILE, POLICY_TEXT)
 }
 

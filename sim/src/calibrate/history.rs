@@ -79,7 +79,7 @@ impl History {
     ///
     /// # Errors
     /// [`ScenarioError`].
-    pub fn recorded_day(
+    pub fn Day::new(
         &self,
         day: DayNumber,
         fitted: &Calibration,

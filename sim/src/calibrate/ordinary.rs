@@ -156,7 +156,7 @@ fn planned(weekdays: &[usize], fitted: &Calibration, staffing: Staffing, name: &
     scenario.length = span(86_400.0 * weekdays.len() as f64);
     if let Some(curve) = &fitted.slow_down {
         let slow_down = curve.levels.iter().map(|level| level.slower.value).collect();
-        scenario.channel = vec![Channel { name: CHANNEL.to_owned(), slow_down }];
+        scenario.channel = vec![Channel::new(CHANNEL, slow_down)];
     }
     Ok(scenario)
 }

@@ -82,7 +82,7 @@ pub struct RecordedDay<'a> {
 ///
 /// # Errors
 /// [`ScenarioError`].
-pub fn recorded_day(of: RecordedDay<'_>, fitted: &Calibration, policy: &str, streams: &Streams) -> Result<Scenario, ScenarioError> {
+pub fn Day::new(of: RecordedDay<'_>, fitted: &Calibration, policy: &str, streams: &Streams) -> Result<Scenario, ScenarioError> {
     logged_day(of, &DayStates::new(), fitted, policy, streams)
 }
 
@@ -317,6 +317,9 @@ pub(super) fn demand_of(class: &str, high: bool, fitted: &Calibration) -> Result
         repeat: None,
         transfer: None,
         callback: None,
+        turns: None,
+        reply_after: None,
+        email: false,
     })
 }
 
@@ -399,6 +402,9 @@ pub(super) fn whole(name: &str, policy: &str, demand: Vec<Demand>, group: Vec<Gr
         ai: Vec::new(),
         channel: Vec::new(),
         plan: None,
+        peak_periods: Vec::new(),
+        campaigns: Vec::new(),
+        pauses: None,
         fairness: None,
     }
 }

@@ -32,7 +32,7 @@ mod pools;
 mod resume;
 mod roster;
 mod routing;
-pub(crate) mod setup;
+mod setup;
 mod trunks;
 mod turns;
 mod variant;

@@ -3,6 +3,7 @@
 //! Times are milliseconds and areas (a number over time) milliseconds too. Contacts are counted by the demand they came as and by
 //! their exit; areas over the counted part of the day. It knows no means and no intervals: those are made of many replications.
 
+use super::dialler::CampaignOutcome;
 use super::waits::WaitCounts;
 use crate::report::Counts;
 use serde::{Deserialize, Serialize};
@@ -35,6 +36,9 @@ pub struct Replication {
     /// By demand, how long its contacts waited.
     #[serde(skip)]
     pub waits: Vec<WaitCounts>,
+    /// By outbound campaign.
+    #[serde(skip)]
+    pub campaigns: Vec<CampaignOutcome>,
 }
 
 /// How evenly the agents of one group were busy: sums over windows of an hour.

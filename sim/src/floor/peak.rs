@@ -16,9 +16,10 @@ pub(super) const OFFERS: usize = 1 << 21;
 
 impl Setup {
     /// Finds the pools that work only at a peak, and schedules the periods.
-    pub(crate) fn prepare_peak_plans(&mut self) {
-        let (plans, periods) = (self.policy.peak_plans(), self.scenario.peak_periods());
-        for (demand, setup) in self.scenario.base().demand.iter().zip(&mut self.demands) {
+    pub(super) fn prepare_peak_plans(&mut self) {
+        let plans = self.policy.peak_plans();
+        let periods = &self.scenario.peak_periods;
+        for (demand, setup) in self.scenario.demand.iter().zip(&mut self.demands) {
             let mut rules = plans.iter().flat_map(|plan| &plan.rules).filter(|rule| rule.queue == demand.queue_name());
             setup.pool_at_peak = setup.pool.is_some() && rules.any(|rule| rule.action == PeakAction::AiFirst);
         }
@@ -33,7 +34,7 @@ impl Setup {
     /// The targets of `ai-first` rules that stand for a demand's AI pool.
     pub(super) fn queues_of_pools(&self) -> impl Iterator<Item = QueueName> {
         let has_pool = |queue: &str| {
-            self.scenario.base().demand.iter().zip(&self.demands).any(|(d, setup)| setup.pool_at_peak && d.queue_name() == queue)
+            self.scenario.demand.iter().zip(&self.demands).any(|(d, setup)| setup.pool_at_peak && d.queue_name() == queue)
         };
         let rules = self.policy.peak_plans().iter().flat_map(|plan| &plan.rules);
         rules
@@ -45,7 +46,7 @@ impl Setup {
 impl<const PLAIN: bool> Floor<'_, PLAIN> {
     /// A period begins. As over the API, it replaces the plan's earlier expiry.
     pub(super) fn switches_plan(&mut self, period: u32, now: u64) {
-        let PeakPeriod { name, lasts, accepts, .. } = &self.setup.scenario.peak_periods()[period as usize];
+        let PeakPeriod { name, lasts, accepts, .. } = &self.setup.scenario.peak_periods[period as usize];
         self.distributor.switch_peak_plan(name, Millis(lasts.whole_ms()), Timestamp(now));
         self.accepts_offer = *accepts;
         self.tell(Happened::SwitchesPlan { at_ms: now, period });

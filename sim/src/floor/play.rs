@@ -6,7 +6,7 @@
 
 use super::away::Desk;
 use super::contact::{Coming, Contact, Draws, State};
-use super::dialler::{CAMPAIGNS, CampaignOutcome, Dialler};
+use super::dialler::{CAMPAIGNS, Dialler};
 use super::fair::Windows;
 use super::outbound::Outbound;
 use super::outcome::{Area, DemandOutcome, GroupOutcome, IntervalOutcome, Replication};
@@ -93,7 +93,7 @@ pub enum Happened {
     SwitchesPlan {
         /// When.
         at_ms: u64,
-        /// The place of its period in [`WholeScenario::peak_periods`](crate::scenario::WholeScenario::peak_periods).
+        /// The place of its period in [`Scenario::peak_periods`](crate::scenario::Scenario::peak_periods).
         period: u32,
     },
     /// A waiting customer accepts a peak plan's offer.
@@ -290,7 +290,6 @@ impl<'s, const PLAIN: bool> Floor<'s, PLAIN> {
         let day = |source: usize, busyness| BusyDay::draw(busyness, length_ms, &mut stream(Purpose::Busyness, source));
         let mut arrivals: Vec<ArrivalStream> = setup
             .scenario
-            .base()
             .demand
             .iter()
             .enumerate()
@@ -327,13 +326,7 @@ impl<'s, const PLAIN: bool> Floor<'s, PLAIN> {
                 .collect(),
             unqueued: stream(Purpose::HiddenIdle, PAUSES),
             pools: setup.pools.iter().map(|pool| Pool::new(pool.allowed)).collect(),
-            free_trunks: setup
-                .scenario
-                .base()
-                .channel
-                .iter()
-                .map(|channel| setup.scenario.trunks(&channel.name).unwrap_or(0))
-                .collect(),
+            free_trunks: setup.scenario.channel.iter().map(|channel| channel.trunks.unwrap_or(0)).collect(),
             redial: stream(Purpose::Redial, 0),
             reaction: stream(Purpose::OfferReaction, 0),
             hidden: stream(Purpose::HiddenIdle, 0),
@@ -379,16 +372,15 @@ impl<'s, const PLAIN: bool> Floor<'s, PLAIN> {
         }
     }
 
-    pub(super) fn run(mut self) -> (Replication, Vec<CampaignOutcome>) {
-        let stop = if self.setup.scenario.base().at_end == AtEnd::Stop { self.setup.length_ms } else { u64::MAX };
+    pub(super) fn run(mut self) -> Replication {
+        let stop = if self.setup.scenario.at_end == AtEnd::Stop { self.setup.length_ms } else { u64::MAX };
         for d in 0..self.setup.demands.len() {
-            let backlog = self.setup.scenario.base().demand[d].arrivals.as_ref().map_or(0, |arrivals| arrivals.backlog);
+            let backlog = self.setup.scenario.demand[d].arrivals.as_ref().map_or(0, |arrivals| arrivals.backlog);
             // Those who waited overnight stand before anybody answers: staff comes with the first changes, behind them.
             (0..backlog).for_each(|_| self.arrives(d, 0));
         }
         let now = self.play_until(stop);
-        let campaigns = self.campaign_outcomes(now);
-        (self.finish(now), campaigns)
+        self.finish(now)
     }
 
     /// Plays on to `stop`, and gives the time of the last event.
@@ -578,6 +570,7 @@ impl<'s, const PLAIN: bool> Floor<'s, PLAIN> {
     }
 
     fn finish(mut self, now: u64) -> Replication {
+        let campaigns = self.campaign_outcomes(now);
         let open: Vec<usize> = self
             .contacts
             .iter()
@@ -610,6 +603,7 @@ impl<'s, const PLAIN: bool> Floor<'s, PLAIN> {
             by_demand: self.by_demand,
             fairness: self.windows.groups,
             waits: self.waits,
+            campaigns,
         }
     }
 

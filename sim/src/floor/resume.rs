@@ -7,7 +7,7 @@ use super::dialler::CampaignOutcome;
 use super::play::Floor;
 use super::setup::{Setup, SetupError};
 use crate::report::Tally;
-use crate::scenario::{Arrivals, Spread, WholeScenario};
+use crate::scenario::{Arrivals, Scenario, Spread};
 use crate::workload::Sampler;
 use tidegate_core::internal::Pacer;
 use tidegate_core::policy::{Unavailable, WholePolicy};
@@ -66,7 +66,7 @@ impl Stopped {
 impl Setup {
     /// A setup with these profiles for its groups. It is not checked as a file is: a live queue may have nobody to serve it.
     pub(crate) fn for_resuming(
-        scenario: WholeScenario,
+        scenario: Scenario,
         mut policy: WholePolicy,
         profiles: impl Iterator<Item = AgentProfile>,
     ) -> Result<Self, SetupError> {
@@ -83,7 +83,7 @@ impl Setup {
     /// Replaces a demand's arrivals, handle time and patience. Without patience nobody abandons.
     pub(crate) fn redraw(&mut self, demand: usize, arrivals: Arrivals, handle: &Spread, patience: Option<&Spread>) {
         let sampler = |table: &Spread| Sampler::new(table).expect("every table has a sampler");
-        self.scenario.base_mut().demand[demand].arrivals = Some(arrivals);
+        self.scenario.demand[demand].arrivals = Some(arrivals);
         (self.demands[demand].handle, self.demands[demand].patience) = (sampler(handle), patience.map(sampler));
     }
 

@@ -3,17 +3,16 @@
 //! Names have become places and spreads samplers, so that the loop compares numbers only. Everything that can be wrong with a
 //! scenario is told when a setup is made; a replication cannot fail.
 
-use super::dialler::{CampaignOutcome, CampaignSetup};
+use super::dialler::CampaignSetup;
 use super::outcome::Replication;
 use super::play::Happened;
 use super::roster::Roster;
-use crate::compat::ReleasedParts;
 use crate::kernel::sample::{SampleError, Uniform, normal_quantile};
 use crate::kernel::{Mrg32k3a, Purpose, Stream, Streams};
 use crate::report::Tally;
 use crate::scenario::pauses::ByPhase;
 use crate::scenario::serving::may_get;
-use crate::scenario::{AtEnd, Busyness, Demand, Profile, Repeat, Scenario, Spread, WholeScenario};
+use crate::scenario::{AtEnd, Busyness, Demand, Profile, Repeat, Scenario, Spread};
 use crate::workload::Sampler;
 use std::collections::BTreeSet;
 use thiserror::Error;
@@ -175,9 +174,8 @@ pub(super) struct PoolSetup {
 /// See the module.
 #[derive(Clone, Debug)]
 pub struct Setup {
-    pub(crate) scenario: WholeScenario,
+    pub(crate) scenario: Scenario,
     pub(crate) policy: WholePolicy,
-    pub(crate) released: ReleasedParts,
     pub(super) demands: Vec<DemandSetup>,
     pub(super) groups: Vec<GroupSetup>,
     pub(super) pools: Vec<PoolSetup>,
@@ -201,45 +199,39 @@ impl Setup {
     ///
     /// # Errors
     /// [`SetupError`], with every fault of the part that is wrong.
-    pub fn from_policy_text(
-        scenario: WholeScenario,
-        file: &str,
-        text: &str,
-        policy_file: &str,
-        policy_text: &str,
-    ) -> Result<Self, SetupError> {
-        Self::from_whole(scenario, file, text, WholePolicy::parse(policy_file, policy_text).map_err(SetupError::Policy)?)
+    pub fn new(scenario: Scenario, file: &str, text: &str, policy_file: &str, policy_text: &str) -> Result<Self, SetupError> {
+        Self::with_policy(scenario, file, text, WholePolicy::parse(policy_file, policy_text).map_err(SetupError::Policy)?)
     }
 
-    /// As [`Self::from_policy_text`], from a policy that was read before.
+    /// As [`Self::new`], from a policy that was read before.
     ///
     /// # Errors
-    /// As [`Self::from_policy_text`].
-    pub fn from_whole(scenario: WholeScenario, file: &str, text: &str, policy: WholePolicy) -> Result<Self, SetupError> {
+    /// As [`Self::new`].
+    pub fn with_policy(scenario: Scenario, file: &str, text: &str, policy: WholePolicy) -> Result<Self, SetupError> {
         scenario.check().map_err(SetupError::Scenario)?;
         scenario.check_against(&policy, file, text).map_err(SetupError::Scenario)?;
         Self::unchecked(scenario, policy)
     }
 
-    /// The same policy and settings with a changed copy of the scenario's [`base`](WholeScenario::base).
+    /// Another scenario under the same policy.
     ///
     /// # Errors
-    /// As [`Self::from_policy_text`].
-    pub fn with_base(&self, base: Scenario) -> Result<Self, SetupError> {
-        Self::from_whole(self.scenario.with_base(base), &self.scenario.base().name, "", self.policy.clone())
+    /// As [`Self::new`].
+    pub fn with_scenario(&self, scenario: Scenario) -> Result<Self, SetupError> {
+        Self::with_policy(scenario, &self.scenario.name, "", self.policy.clone())
     }
 
-    pub(super) fn unchecked(whole: WholeScenario, policy: WholePolicy) -> Result<Self, SetupError> {
-        let (scenario, queues) = (whole.base(), &policy.base().queues);
-        let demands = (0..scenario.demand.len()).map(|i| demand(&whole, i)).collect::<Result<Vec<_>, _>>()?;
-        let groups = (0..scenario.group.len()).map(|i| group(&whole, &policy, i)).collect::<Result<Vec<_>, _>>()?;
-        let pools = (0..scenario.ai.len()).map(|i| pool(scenario, i)).collect::<Result<Vec<_>, _>>()?;
-        let roster = Roster::new(scenario)?;
+    pub(super) fn unchecked(scenario: Scenario, policy: WholePolicy) -> Result<Self, SetupError> {
+        let queues = &policy.base().queues;
+        let demands = (0..scenario.demand.len()).map(|i| demand(&scenario, i)).collect::<Result<Vec<_>, _>>()?;
+        let groups = (0..scenario.group.len()).map(|i| group(&scenario, &policy, i)).collect::<Result<Vec<_>, _>>()?;
+        let pools = (0..scenario.ai.len()).map(|i| pool(&scenario, i)).collect::<Result<Vec<_>, _>>()?;
+        let roster = Roster::new(&scenario)?;
         let steps: usize = queues.iter().map(|queue| queue.steps.len()).max().unwrap_or(1);
         let waiting: u64 = queues.iter().map(|queue| u64::from(queue.length_max)).sum();
         // A demand has lanes in every queue that it can overflow into.
         let overflows = queues.iter().filter(|queue| queue.overflow.is_some()).count();
-        let has_turns = whole.has_turns();
+        let has_turns = scenario.has_turns();
         let limits = MarketLimits {
             // A full queue refuses no later turn.
             tickets: if has_turns { TICKETS_MAX } else { waiting.min(TICKETS_MAX) } as u32,
@@ -254,10 +246,9 @@ impl Setup {
         let grid_ms = scenario.grid.whole_ms();
         let intervals = length_ms.div_ceil(grid_ms) as usize;
         let mut setup = Self {
-            campaigns: whole.campaigns.iter().enumerate().map(CampaignSetup::new).collect::<Result<_, _>>()?,
-            scenario: whole,
+            campaigns: scenario.campaigns.iter().enumerate().map(CampaignSetup::new).collect::<Result<_, _>>()?,
+            scenario,
             policy,
-            released: ReleasedParts::default(),
             demands,
             groups,
             pools,
@@ -293,12 +284,12 @@ impl Setup {
     }
 
     /// The scenario.
-    pub fn whole_scenario(&self) -> &WholeScenario {
+    pub fn scenario(&self) -> &Scenario {
         &self.scenario
     }
 
     /// The policy that decides.
-    pub fn whole_policy(&self) -> &WholePolicy {
+    pub fn policy(&self) -> &WholePolicy {
         &self.policy
     }
 
@@ -336,17 +327,6 @@ impl Setup {
     /// Plays replication `number` of `seed`, counts its contacts in `tallies` (one a demand) and gives what happened.
     /// `antithetic` mirrors the draws of every second replication: numbers 2k and 2k + 1 have one set of streams.
     pub fn replicate(&self, seed: u64, number: u64, antithetic: bool, tallies: &mut [Tally]) -> Replication {
-        self.replicate_whole(seed, number, antithetic, tallies).0
-    }
-
-    /// As [`Self::replicate`], with the outcome of each campaign.
-    pub(crate) fn replicate_whole(
-        &self,
-        seed: u64,
-        number: u64,
-        antithetic: bool,
-        tallies: &mut [Tally],
-    ) -> (Replication, Vec<CampaignOutcome>) {
         self.play(seed, number, antithetic, tallies, None)
     }
 
@@ -358,19 +338,8 @@ impl Setup {
         tallies: &mut [Tally],
         observer: &mut dyn FnMut(Happened),
     ) -> Replication {
-        self.play(seed, number, false, tallies, Some(observer)).0
+        self.play(seed, number, false, tallies, Some(observer))
     }
-}
-
-/// As [`Setup::replicate_observed`], with the outcome of each campaign.
-pub fn replicate<'s>(
-    setup: &'s Setup,
-    seed: u64,
-    number: u64,
-    tallies: &'s mut [Tally],
-    observer: Option<&'s mut dyn FnMut(Happened)>,
-) -> (Replication, Vec<CampaignOutcome>) {
-    setup.play(seed, number, false, tallies, observer)
 }
 
 /// Most tickets of a replication's market.
@@ -380,8 +349,7 @@ pub(super) fn sampler(field: String, spread: &Spread) -> Result<Sampler, SetupEr
     Sampler::new(spread).map_err(|cause| SetupError::Spread { field, cause })
 }
 
-fn demand(whole: &WholeScenario, i: usize) -> Result<DemandSetup, SetupError> {
-    let scenario = whole.base();
+fn demand(scenario: &Scenario, i: usize) -> Result<DemandSetup, SetupError> {
     let demand = &scenario.demand[i];
     let optional = |field: &str, spread: &Option<Spread>| {
         spread.as_ref().map(|spread| sampler(format!("demand[{i}].{field}"), spread)).transpose()
@@ -398,23 +366,18 @@ fn demand(whole: &WholeScenario, i: usize) -> Result<DemandSetup, SetupError> {
         scenario.demand.iter().position(|d| d.arrivals.as_ref().filter(same).is_some())
     };
     let source = busyness.as_ref().and_then(|b| b.shared.as_ref()).and_then(sharing).unwrap_or(i);
-    let slow_down = demand.channel.as_ref().and_then(|name| scenario.channel.iter().find(|c| c.name == *name));
-    let limited = demand.channel.as_ref().filter(|name| whole.trunks(name).is_some());
-    let trunks = limited.and_then(|name| scenario.channel.iter().position(|channel| channel.name == *name));
-    let preferred = demand.channel.as_ref().map(|name| whole.preferred_agents(name)).unwrap_or_default();
+    let place = demand.channel.as_ref().and_then(|name| scenario.channel.iter().position(|channel| channel.name == *name));
+    let channel = place.map(|at| &scenario.channel[at]);
+    let trunks = place.filter(|at| scenario.channel[*at].trunks.is_some());
+    let preferred = channel.map_or(&[][..], |channel| &channel.preferred_agents);
     let group_of = |name: &str| scenario.group.iter().position(|group| group.name == name);
     // A channel that only has trunks or preferred agents slows nobody down.
-    let slow_down = slow_down.filter(|channel| (trunks.is_none() && preferred.is_empty()) || channel.slow_down.len() > 1);
+    let slow_down = channel.filter(|channel| (trunks.is_none() && preferred.is_empty()) || channel.slow_down.len() > 1);
     let symbol = |name: &str| SkillName::of(name);
     let pool = scenario.ai.iter().enumerate().find_map(|(at, pool)| Some((at, *pool.containment.get(&demand.name)?)));
-    let turns = whole.turns(&demand.name).filter(|turns| turns.mean() > 1.0);
-    let reply_after = optional("reply_after", &turns.and_then(|turns| turns.reply_after().cloned()))?;
+    let reply_after = if demand.mean_turns() > 1.0 { optional("reply_after", &demand.reply_after)? } else { None };
     Ok(DemandSetup {
-        turns: turns.zip(reply_after).map(|(turns, reply_after)| TurnsSetup {
-            mean: turns.mean(),
-            reply_after,
-            is_email: turns.is_email(),
-        }),
+        turns: reply_after.map(|reply_after| TurnsSetup { mean: demand.mean_turns(), reply_after, is_email: demand.email }),
         queue: QueueName::of(demand.queue_name()),
         class: demand.class.as_deref().map_or(ClassName::NONE, ClassName::of),
         weight: demand.weight,
@@ -447,8 +410,8 @@ fn demand(whole: &WholeScenario, i: usize) -> Result<DemandSetup, SetupError> {
             || demand.transfer.is_some()
             || demand.callback.is_some(),
         busyness: busyness.map(|busyness| (source, busyness)),
-        has_pauses: whole.pauses.as_ref().is_some_and(|pauses| pauses.follow(demand.queue_name())),
-        unqueued: whole.pauses.as_ref().and_then(|pauses| pauses.unqueued.get(demand.queue_name())).copied().unwrap_or(0.0),
+        has_pauses: scenario.pauses.as_ref().is_some_and(|pauses| pauses.follow(demand.queue_name())),
+        unqueued: scenario.pauses.as_ref().and_then(|pauses| pauses.unqueued.get(demand.queue_name())).copied().unwrap_or(0.0),
     })
 }
 
@@ -459,10 +422,9 @@ fn ranked(confidence: &[f64]) -> Vec<f64> {
     ranked
 }
 
-fn group(whole: &WholeScenario, policy: &WholePolicy, i: usize) -> Result<GroupSetup, SetupError> {
-    let scenario = whole.base();
+fn group(scenario: &Scenario, policy: &WholePolicy, i: usize) -> Result<GroupSetup, SetupError> {
     let group = &scenario.group[i];
-    let pauses = whole.pauses.as_ref();
+    let pauses = scenario.pauses.as_ref();
     let ring =
         pauses.and_then(|pauses| crate::scenario::Span::from_seconds(pauses.ring_s?)).map(|value| Spread::Constant { value });
     let optional = |field: &str, spread: &Option<Spread>| {

@@ -1,6 +1,5 @@
 //! Starts a replication in the variant of [`Floor`] that suits its scenario and policy.
 
-use super::dialler::CampaignOutcome;
 use super::outcome::Replication;
 use super::play::{Floor, Happened};
 use super::setup::{DemandSetup, GroupSetup, Setup};
@@ -17,7 +16,7 @@ impl Setup {
         antithetic: bool,
         tallies: &'s mut [Tally],
         observer: Option<&'s mut dyn FnMut(Happened)>,
-    ) -> (Replication, Vec<CampaignOutcome>) {
+    ) -> Replication {
         let mut distributor = self.distributor();
         if self.is_plain() && Direct(&mut distributor).suits_policy() {
             Floor::<true>::new(self, distributor, seed, number, antithetic, tallies, observer).run()
@@ -27,7 +26,7 @@ impl Setup {
     }
 
     pub(super) fn distributor(&self) -> Distributor {
-        let policy = super::hours::on_run_clock(&self.policy, self.scenario.base());
+        let policy = super::hours::on_run_clock(&self.policy, self.scenario);
         let mut distributor =
             Distributor::with_policy(self.limits, policy, Timestamp(0)).expect("the policy was checked when it was read");
         self.queues_of_pools().for_each(|queue| distributor.set_staffed_elsewhere(queue));
@@ -51,7 +50,7 @@ impl Setup {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::WholeScenario;
+    use crate::scenario::parse;
 
     const POLICY: &str = "
         name = 'two queues'
@@ -105,8 +104,8 @@ mod tests {
         ];
         for policy in policies {
             for text in [SCENARIO.to_owned(), SCENARIO.replace("class = 'gold'", "weight = 2")] {
-                let scenario = WholeScenario::parse("day.toml", &text).expect("a valid scenario");
-                let setup = Setup::from_policy_text(scenario, "day.toml", &text, "policy.toml", &policy).expect("a valid policy");
+                let scenario = parse("day.toml", &text).expect("a valid scenario");
+                let setup = Setup::new(scenario, "day.toml", &text, "policy.toml", &policy).expect("a valid policy");
                 assert!(setup.is_plain() && Direct(&mut setup.distributor()).suits_policy());
                 assert!(events::<true>(&setup) == events::<false>(&setup), "{policy}{text}");
             }

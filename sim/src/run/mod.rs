@@ -71,13 +71,6 @@ pub struct Part {
     campaigns: CampaignRuns,
 }
 
-impl CampaignRuns {
-    /// Those of a run.
-    pub fn of(part: &Part) -> &Self {
-        &part.campaigns
-    }
-}
-
 /// The demands whose waits are told together: all, each by itself, those of each class in the order of names.
 fn told_together(classes: &[String]) -> Vec<Vec<usize>> {
     let of = |class: &String| (0..classes.len()).filter(|demand| classes[*demand] == *class).collect();
@@ -88,14 +81,14 @@ fn told_together(classes: &[String]) -> Vec<Vec<usize>> {
 
 /// The customer class of each demand.
 fn classes(setup: &Setup) -> Vec<String> {
-    let usual = &setup.whole_policy().base().default_class;
-    setup.whole_scenario().base().demand.iter().map(|demand| demand.class.as_ref().unwrap_or(usual).clone()).collect()
+    let usual = &setup.policy().base().default_class;
+    setup.scenario().demand.iter().map(|demand| demand.class.as_ref().unwrap_or(usual).clone()).collect()
 }
 
 impl Part {
     /// Nothing yet.
     pub fn new(setup: &Setup) -> Self {
-        let fairness = vec![FairnessSums::default(); setup.whole_scenario().base().group.len()];
+        let fairness = vec![FairnessSums::default(); setup.scenario().group.len()];
         let series = SeriesSums::new(setup.intervals());
         let together = told_together(&classes(setup));
         let waits = vec![WaitSums::default(); together.len()];
@@ -107,8 +100,9 @@ impl Part {
     /// Plays the replication of this number and adds it; with `antithetic` the one that mirrors it, too, if the run has it.
     pub fn play(&mut self, setup: &Setup, config: &RunConfig, number: u64) {
         let last = if config.antithetic && number + 1 < config.replications { number | 1 } else { number };
-        let (mut rows, campaigns): (Vec<Replication>, Vec<_>) =
-            (number..=last).map(|number| setup.replicate_whole(config.seed, number, config.antithetic, &mut self.tallies)).unzip();
+        let mut rows: Vec<Replication> =
+            (number..=last).map(|number| setup.replicate(config.seed, number, config.antithetic, &mut self.tallies)).collect();
+        let campaigns = rows.iter_mut().map(|row| std::mem::take(&mut row.campaigns));
         self.campaigns.replications.extend((number..).zip(campaigns).filter(|(_, campaigns)| !campaigns.is_empty()));
         let series: Vec<_> = rows.iter_mut().map(|row| std::mem::take(&mut row.series)).collect();
         self.series.add(&series);

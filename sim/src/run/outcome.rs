@@ -4,6 +4,7 @@
 //! when all of that fits. The digest is BLAKE3 over the replications in order of their numbers: whoever played them.
 
 use super::bands::IntervalShares;
+use super::campaigns::{CampaignReport, CampaignRuns};
 use super::fairness::{FairnessSums, GoalReport};
 use super::figure::Figure;
 use super::report::{Report, Summed};
@@ -116,12 +117,18 @@ pub struct Outcome {
     pub goals: Vec<GoalReport>,
     /// Each replication.
     pub replications: Vec<Replication>,
+    /// The outbound campaigns' metrics. [`Self::read`] computes them from `campaign_runs`.
+    #[serde(skip_deserializing, skip_serializing_if = "Vec::is_empty")]
+    pub campaigns: Vec<CampaignReport>,
+    /// Each campaign's counts in each replication.
+    #[serde(default, skip_serializing_if = "CampaignRuns::is_empty")]
+    pub campaign_runs: CampaignRuns,
 }
 
 impl Outcome {
     /// The outcome of a run.
     pub fn new(setup: &Setup, config_sha256: String, seed: u64, antithetic: bool, part: Part) -> Self {
-        let scenario = setup.whole_scenario().base();
+        let scenario = setup.scenario();
         let demands = scenario.demand.iter().map(|demand| demand.name.clone()).zip(classes(setup));
         let report = Report::new(
             demands.collect(),
@@ -145,6 +152,8 @@ impl Outcome {
             fairness: part.fairness,
             waits: part.waits,
             replications: part.rows,
+            campaigns: part.campaigns.reports(antithetic),
+            campaign_runs: part.campaigns,
         }
     }
 
@@ -169,7 +178,12 @@ impl Outcome {
         if outcome.digest != expected {
             return Err(ReadError::Digest { found: outcome.digest, expected });
         }
-        Ok(outcome)
+        let CampaignRuns { names, replications } = &outcome.campaign_runs;
+        let has_same_runs = replications.keys().eq(outcome.replications.iter().map(|row| &row.number));
+        if replications.values().any(|run| run.len() != names.len()) || !(has_same_runs || names.is_empty()) {
+            return Err(ReadError::Unsound("the campaigns do not have one result for each replication"));
+        }
+        Ok(Self { campaigns: outcome.campaign_runs.reports(outcome.antithetic), ..outcome })
     }
 
     /// Whether the parts fit each other and sums of them cannot overflow: a file may say anything.
@@ -264,6 +278,9 @@ impl Outcome {
             {
                 return differs("shape", &whole.within_ms.len(), &other.within_ms.len());
             }
+            if whole.campaign_runs.names != other.campaign_runs.names {
+                return differs("campaigns", &whole.campaign_runs.names.join(", "), &other.campaign_runs.names.join(", "));
+            }
             for (mine, theirs) in tallies.iter_mut().zip(restored(&other)) {
                 mine.merge(&theirs);
             }
@@ -274,6 +291,7 @@ impl Outcome {
             whole.waits.truncate(other.waits.len());
             whole.waits.iter_mut().zip(&other.waits).for_each(|(mine, theirs)| mine.merge(theirs));
             whole.replications.extend(other.replications);
+            whole.campaign_runs.merge(other.campaign_runs);
         }
         whole.replications.sort_by_key(|row| row.number);
         if let Some(pair) = whole.replications.windows(2).find(|pair| pair[0].number == pair[1].number) {
@@ -292,6 +310,7 @@ impl Outcome {
             Summed { tallies: &tallies, series: &whole.series, fairness: &whole.fairness, waits: &whole.waits },
         );
         whole.goals.iter_mut().for_each(|goal| goal.judge(&whole.report));
+        whole.campaigns = whole.campaign_runs.reports(whole.antithetic);
         Ok(whole)
     }
 }

@@ -12,7 +12,7 @@ use crate::erlang::{self, Agents, Patience, Waiting};
 use crate::floor::{Replication, Setup};
 use crate::output::{Interval, Moments, OutputError, WarmUp, batch_means, control, mean_interval, mser5};
 use crate::report::Counts;
-use crate::scenario::{Arrivals, WholeScenario};
+use crate::scenario::{Arrivals, parse};
 use serde::Serialize;
 use std::fmt::Write;
 
@@ -76,7 +76,7 @@ fn figure(interval: Interval) -> Figure {
 }
 
 fn settled(setup: &Setup, outcome: &Outcome) -> Result<Settled, String> {
-    let (scenario, report) = (setup.whole_scenario().base(), &outcome.report);
+    let (scenario, report) = (setup.scenario(), &outcome.report);
     // Whole intervals that were counted.
     let first = (scenario.warm_up.seconds() / report.interval_s).ceil() as usize;
     let end = ((scenario.length.seconds() - scenario.cool_down.seconds()) / report.interval_s) as usize;
@@ -98,7 +98,7 @@ struct Pool {
 }
 
 fn pools(setup: &Setup, outcome: &Outcome) -> Result<Vec<Pool>, String> {
-    let (scenario, report) = (setup.whole_scenario().base(), &outcome.report);
+    let (scenario, report) = (setup.scenario(), &outcome.report);
     let staffed: f64 = report.groups.iter().filter_map(|group| group.staffed.mean).sum();
     let busy: f64 = report.groups.iter().filter_map(|group| Some(group.staffed.mean? * group.occupancy.mean?)).sum();
     let counted_s = counted_s(setup);
@@ -128,13 +128,13 @@ fn pools(setup: &Setup, outcome: &Outcome) -> Result<Vec<Pool>, String> {
 }
 
 fn counted_s(setup: &Setup) -> f64 {
-    let scenario = setup.whole_scenario().base();
+    let scenario = setup.scenario();
     scenario.length.seconds() - scenario.warm_up.seconds() - scenario.cool_down.seconds()
 }
 
 /// The pools as a scenario. Streams go by a demand's place, so each meets the customers of the real one.
 fn companion(setup: &Setup, pools: &[Pool]) -> Result<Setup, String> {
-    let real = setup.whole_scenario().base();
+    let real = setup.scenario();
     let [length, warm_up, cool_down] = [real.length, real.warm_up, real.cool_down].map(|span| span.seconds());
     let skills: Vec<String> = (0..pools.len()).map(|at| format!("p{at}")).collect();
     let mut policy = format!("name = 'e'\ndefault_queue = 'p0'\ndefault_class = 'c'\nskills = {skills:?}\n[[class]]\nname = 'c'\n");
@@ -155,9 +155,8 @@ fn companion(setup: &Setup, pools: &[Pool]) -> Result<Setup, String> {
         "name = 'e'\npolicy = 'e'\nlength = '{length}s'\nwarm_up = '{warm_up}s'\ncool_down = '{cool_down}s'\ngrid = '{}s'\n{tables}",
         real.grid.seconds()
     );
-    let scenario = WholeScenario::parse("Erlang's pools", &text).map_err(|faults| faults.to_string())?;
-    let pools =
-        Setup::from_policy_text(scenario, "Erlang's pools", &text, "their policy", &policy).map_err(|error| error.to_string())?;
+    let scenario = parse("Erlang's pools", &text).map_err(|faults| faults.to_string())?;
+    let pools = Setup::new(scenario, "Erlang's pools", &text, "their policy", &policy).map_err(|error| error.to_string())?;
     Ok(pools.in_step_with(real))
 }
 

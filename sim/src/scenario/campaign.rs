@@ -11,7 +11,7 @@ use tidegate_model::internal::campaign::{ATTEMPTS_MAX, CAMPAIGNS_MAX, CONNECT_WI
 use tidegate_model::policy::{SkipIf, Step};
 use tidegate_model::{Level, Millis};
 
-pub(super) const KEY: &str = "campaign";
+const KEY: &str = "campaign";
 
 /// An outbound campaign.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -259,21 +259,12 @@ pub(super) fn check_against(
     }
 }
 
-/// Adds the tables to the JSON Schema of a scenario.
-pub(super) fn add_to_schema(schema: &mut serde_json::Value) {
-    let own = schemars::schema_for!(Vec<Campaign>).to_value();
-    for (name, definition) in own["$defs"].as_object().into_iter().flatten() {
-        schema["$defs"][name] = definition.clone();
-    }
-    schema["properties"][KEY] = serde_json::json!({ "description": "Outbound campaigns.", "type": "array", "items": own["items"] });
-}
-
 fn span(Millis(ms): Millis) -> Span {
     Span::from_seconds(ms as f64 / 1_000.0).unwrap_or_default()
 }
 
 fn answer_after() -> Spread {
-    Spread::uniform(span(Millis(4_000)), span(Millis(20_000))).expect("the bounds are in order")
+    Spread::Uniform { min: span(Millis(4_000)), max: span(Millis(20_000)) }
 }
 
 fn ring_time() -> Span {

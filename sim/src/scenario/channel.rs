@@ -8,11 +8,9 @@
 //! ```
 
 use super::check::{Faults, ROWS_MAX};
-use super::file::Channel;
-use super::whole::WholeScenario;
+use super::file::Scenario;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 
 /// Most trunks of a channel.
 pub const TRUNKS_MAX: u32 = 1_000_000;
@@ -31,69 +29,43 @@ pub struct PreferredAgent {
 }
 
 /// A channel: how concurrent contacts slow an agent down, and how many lines it has.
-#[derive(Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(rename = "Channel")]
-pub(crate) struct ChannelTable {
+pub struct Channel {
     /// The channel's name.
-    #[serde(deserialize_with = "crate::compat::channels::unreserved_name")]
-    name: String,
+    pub name: String,
     /// Handle time multipliers for 1, 2, 3 … concurrent contacts. The first must be 1; the last applies to all higher levels.
     #[serde(default = "no_slow_down")]
-    slow_down: Vec<f64>,
+    pub slow_down: Vec<f64>,
     /// Lines shared by all demands on this channel. A call that finds them all busy is blocked. Default: unlimited.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    trunks: Option<u32>,
+    pub trunks: Option<u32>,
     /// The preferred agents that each contact on this channel comes with, at most 20. Default: none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    preferred_agents: Vec<PreferredAgent>,
+    pub preferred_agents: Vec<PreferredAgent>,
 }
 
 fn no_slow_down() -> Vec<f64> {
     vec![1.0]
 }
 
-/// What the tables say beyond a [`Channel`], by the channel's name.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct ChannelSettings {
-    pub(crate) trunks: BTreeMap<String, u32>,
-    /// No list is empty.
-    pub(crate) preferred_agents: BTreeMap<String, Vec<PreferredAgent>>,
-}
-
-impl ChannelSettings {
-    pub(crate) fn split(tables: Vec<ChannelTable>) -> (Vec<Channel>, Self) {
-        let (mut channels, mut settings) = (Vec::new(), Self::default());
-        for ChannelTable { name, slow_down, trunks, preferred_agents } in tables {
-            settings.trunks.extend(trunks.map(|trunks| (name.clone(), trunks)));
-            settings.preferred_agents.extend((!preferred_agents.is_empty()).then(|| (name.clone(), preferred_agents)));
-            channels.push(Channel { name, slow_down });
-        }
-        (channels, settings)
-    }
-
-    pub(crate) fn join(&self, channels: Vec<Channel>) -> Vec<ChannelTable> {
-        let table = |Channel { name, slow_down }| ChannelTable {
-            trunks: self.trunks.get(&name).copied(),
-            preferred_agents: self.preferred_agents.get(&name).cloned().unwrap_or_default(),
-            name,
-            slow_down,
-        };
-        channels.into_iter().map(table).collect()
+impl Channel {
+    /// A channel with unlimited lines and no preferred agents.
+    pub fn new(name: &str, slow_down: Vec<f64>) -> Self {
+        Self { name: name.to_owned(), slow_down, trunks: None, preferred_agents: Vec::new() }
     }
 }
 
 /// Checks a file. A part of a scenario that a planner simulates alone may lack a group or a demand.
-pub(super) fn check_references(whole: &WholeScenario, faults: &mut Faults<'_>) {
-    let scenario = whole.base();
+pub(super) fn check_references(scenario: &Scenario, faults: &mut Faults<'_>) {
     let groups: Vec<String> = scenario.group.iter().map(|group| group.name.clone()).collect();
-    for (i, Channel { name, .. }) in scenario.channel.iter().enumerate().take(ROWS_MAX) {
+    for (i, Channel { name, trunks, preferred_agents: agents, .. }) in scenario.channel.iter().enumerate().take(ROWS_MAX) {
         let is_used = scenario.demand.iter().any(|demand| demand.channel.as_ref() == Some(name));
-        if whole.trunks(name).is_some() && !is_used {
+        if trunks.is_some() && !is_used {
             let remedy = format!("add channel = \"{name}\" to each [[demand]] that arrives on these trunks");
             faults.add(&format!("channel[{i}].trunks"), "no demand uses this channel", remedy);
         }
-        let (field, agents) = (format!("channel[{i}].preferred_agents"), whole.preferred_agents(name));
+        let field = format!("channel[{i}].preferred_agents");
         faults.count(&field, agents.len() as u64, 0, PREFERRED_AGENTS_MAX);
         if !agents.is_empty() && !is_used {
             faults.add(&field, "no demand uses this channel", format!("add channel = \"{name}\" to a [[demand]]"));

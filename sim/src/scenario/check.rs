@@ -1,6 +1,6 @@
 //! Reading a scenario and judging it: every fault at once, each with file, line, field and remedy.
 //!
-//! Two steps, because a policy is a file of its own: [`WholeScenario::parse`] judges the scenario by itself, `check_against`
+//! Two steps, because a policy is a file of its own: [`parse`] judges the scenario by itself, `check_against`
 //! judges it beside the policy it names (queues, classes, skills that nobody has). What passes both can be run: no later code finds a
 //! fault of the file. Limits are stated where they are checked; each is tested at it, one above and ten times above.
 
@@ -14,8 +14,6 @@ use super::place;
 use super::quantity::Span;
 use super::serving::can_serve;
 use super::spread::Spread;
-use super::spread_kind::SpreadKind;
-use super::whole::WholeScenario;
 use super::work;
 use std::collections::BTreeSet;
 use tidegate_core::policy::{FileFault, FileFaults, WholePolicy};
@@ -42,45 +40,45 @@ pub fn fault_at(file: &str, text: &str, field: &str, problem: impl Into<String>,
     FileFault { file: file.into(), line, column, field: field.into(), problem: problem.into(), remedy: remedy.into() }
 }
 
-impl WholeScenario {
-    /// Reads and judges a scenario. `file` is only named in errors.
-    ///
-    /// # Errors
-    /// Every fault found.
-    pub fn parse(file: &str, text: &str) -> Result<Self, FileFaults> {
-        let mut faults = Faults::new(file, text);
-        if text.len() > TEXT_BYTES_MAX {
-            let problem = format!("{} bytes; the limit is {TEXT_BYTES_MAX}", text.len());
-            faults.add("scenario", problem, "give arrivals as counts per interval, or split the scenario");
-            return Err(FileFaults(faults.found));
-        }
-        let scenario = match Self::read(text) {
-            Ok(scenario) => scenario,
-            Err(error) => {
-                let (line, column) = place::of_offset(text, error.span().map_or(0, |span| span.start));
-                let found = FileFault {
-                    file: file.into(),
-                    line,
-                    column,
-                    field: "scenario".into(),
-                    problem: error.message().into(),
-                    remedy: "`tidegate config schema --scenario` lists every field".into(),
-                };
-                return Err(FileFaults(vec![found]));
-            }
-        };
-        whole(&scenario, &mut faults);
-        channel::check_references(&scenario, &mut faults);
-        faults.done().map(|()| scenario)
+/// Reads and judges a scenario. `file` is only named in errors.
+///
+/// # Errors
+/// Every fault found.
+pub fn parse(file: &str, text: &str) -> Result<Scenario, FileFaults> {
+    let mut faults = Faults::new(file, text);
+    if text.len() > TEXT_BYTES_MAX {
+        let problem = format!("{} bytes; the limit is {TEXT_BYTES_MAX}", text.len());
+        faults.add("scenario", problem, "give arrivals as counts per interval, or split the scenario");
+        return Err(FileFaults(faults.found));
     }
+    let scenario = match toml::from_str(text) {
+        Ok(scenario) => scenario,
+        Err(error) => {
+            let (line, column) = place::of_offset(text, error.span().map_or(0, |span| span.start));
+            let found = FileFault {
+                file: file.into(),
+                line,
+                column,
+                field: "scenario".into(),
+                problem: error.message().into(),
+                remedy: "`tidegate config schema --scenario` lists every field".into(),
+            };
+            return Err(FileFaults(vec![found]));
+        }
+    };
+    scenario_alone(&scenario, &mut faults);
+    channel::check_references(&scenario, &mut faults);
+    faults.done().map(|()| scenario)
+}
 
-    /// Judges the scenario by itself, as [`Self::parse`] does, when it was made by a program.
+impl Scenario {
+    /// Judges the scenario by itself, as [`parse`] does, when it was made by a program.
     ///
     /// # Errors
     /// Every fault found; without a text all stand at line 1.
     pub fn check(&self) -> Result<(), FileFaults> {
-        let mut faults = Faults::new(&self.base.name, "");
-        whole(self, &mut faults);
+        let mut faults = Faults::new(&self.name, "");
+        scenario_alone(self, &mut faults);
         faults.done()
     }
 
@@ -89,17 +87,17 @@ impl WholeScenario {
     /// # Errors
     /// Every name that the policy does not know, and every demand that nobody can ever answer.
     pub fn check_against(&self, whole_policy: &WholePolicy, file: &str, text: &str) -> Result<(), FileFaults> {
-        let (scenario, policy) = (self.base(), whole_policy.base());
+        let policy = whole_policy.base();
         let mut faults = Faults::new(file, text);
         let known = |names: &[String], name: &String| names.contains(name);
-        for (i, group) in scenario.group.iter().enumerate() {
+        for (i, group) in self.group.iter().enumerate() {
             for skill in group.skills.keys().filter(|skill| !known(&policy.skills, skill)) {
                 faults.unknown(&format!("group[{i}].skills.{skill}"), skill, &policy.skills);
             }
         }
         let queues: Vec<String> = policy.queues.iter().map(|queue| queue.name.clone()).collect();
         let classes: Vec<String> = policy.classes.iter().map(|class| class.name.clone()).collect();
-        for (i, demand) in scenario.demand.iter().enumerate() {
+        for (i, demand) in self.demand.iter().enumerate() {
             for skill in demand.needs.keys().filter(|skill| !known(&policy.skills, skill)) {
                 faults.unknown(&format!("demand[{i}].needs.{skill}"), skill, &policy.skills);
             }
@@ -113,7 +111,7 @@ impl WholeScenario {
             };
             let routing = whole_policy.routing(name);
             let can = |group: &Group| (0..queue.steps.len()).any(|step| can_serve(group, demand, queue, routing, step));
-            if !scenario.group.iter().any(can) && !scenario.wholly_contained(&demand.name) {
+            if !self.group.iter().any(can) && !self.wholly_contained(&demand.name) {
                 let problem = format!("no group has the skills and units that queue \"{name}\" and `needs` ask for at any step");
                 faults.add(
                     &format!("demand[{i}]"),
@@ -122,16 +120,14 @@ impl WholeScenario {
                 );
             }
         }
-        if let Some(goals) = &scenario.fairness {
-            goals.check_against(scenario, policy, &mut faults);
+        if let Some(goals) = &self.fairness {
+            goals.check_against(self, policy, &mut faults);
         }
-        campaign::check_against(&self.campaigns, &scenario.group, whole_policy, &mut faults);
+        campaign::check_against(&self.campaigns, &self.group, whole_policy, &mut faults);
         peak_plans::check_against(self, whole_policy, &mut faults);
         faults.done()
     }
-}
 
-impl Scenario {
     fn wholly_contained(&self, demand: &str) -> bool {
         self.ai.iter().any(|pool| pool.ends(demand).is_some_and(|share| share >= 1.0))
     }
@@ -215,11 +211,10 @@ impl<'a> Faults<'a> {
     }
 }
 
-fn whole(whole: &WholeScenario, faults: &mut Faults<'_>) {
-    let scenario = whole.base();
-    campaign::check(&whole.campaigns, scenario.length, faults);
-    peak_plans::check(whole.peak_periods(), faults);
-    if let Some(pauses) = &whole.pauses {
+fn scenario_alone(scenario: &Scenario, faults: &mut Faults<'_>) {
+    campaign::check(&scenario.campaigns, scenario.length, faults);
+    peak_plans::check(&scenario.peak_periods, faults);
+    if let Some(pauses) = &scenario.pauses {
         pauses.check(faults);
         pauses.check_names(scenario, faults);
     }
@@ -236,7 +231,7 @@ fn whole(whole: &WholeScenario, faults: &mut Faults<'_>) {
         (Some(_), Some(_)) => faults.add("policy_text", "both policy and policy_text are set", "remove one of them"),
         _ => {}
     }
-    faults.count("demand", scenario.demand.len() as u64, whole.campaigns.is_empty().into(), ROWS_MAX as u64);
+    faults.count("demand", scenario.demand.len() as u64, scenario.campaigns.is_empty().into(), ROWS_MAX as u64);
     faults.count("group", scenario.group.len() as u64, 0, ROWS_MAX as u64);
     faults.count("ai", scenario.ai.len() as u64, 0, ROWS_MAX as u64);
     faults.count("channel", scenario.channel.len() as u64, 0, ROWS_MAX as u64);
@@ -245,7 +240,7 @@ fn whole(whole: &WholeScenario, faults: &mut Faults<'_>) {
     faults.names("ai", scenario.ai.iter().map(|a| &a.name));
     faults.names("channel", scenario.channel.iter().map(|c| &c.name));
     for (i, channel) in scenario.channel.iter().enumerate() {
-        if let Some(trunks) = (i < ROWS_MAX).then(|| whole.trunks(&channel.name)).flatten() {
+        if let Some(trunks) = channel.trunks.filter(|_| i < ROWS_MAX) {
             faults.count(&format!("channel[{i}].trunks"), trunks.into(), 1, TRUNKS_MAX.into());
         }
         let field = format!("channel[{i}].slow_down");
@@ -257,9 +252,7 @@ fn whole(whole: &WholeScenario, faults: &mut Faults<'_>) {
     }
     for (i, demand) in scenario.demand.iter().enumerate() {
         demand_alone(&format!("demand[{i}]"), demand, scenario, faults);
-        if let Some(turns) = whole.turns(&demand.name) {
-            turns.check(&format!("demand[{i}]"), faults);
-        }
+        demand.check_turns(&format!("demand[{i}]"), faults);
     }
     let mut agents = 0;
     for (i, group) in scenario.group.iter().enumerate() {
@@ -277,7 +270,7 @@ fn whole(whole: &WholeScenario, faults: &mut Faults<'_>) {
         work::check(plan, scenario, faults);
     }
     let comes = |demand: &Demand| demand.arrivals.is_some();
-    if !scenario.demand.iter().any(comes) && whole.campaigns.is_empty() {
+    if !scenario.demand.iter().any(comes) && scenario.campaigns.is_empty() {
         faults.add("demand", "no demand has arrivals", "add an arrivals table to a demand");
     }
 }
@@ -416,19 +409,20 @@ pub(super) fn profile(at: &str, profile: &Profile, length: Span, faults: &mut Fa
 /// `ends` says whether the quantity may be for ever.
 pub(super) fn spread(at: &str, spread_: &Spread, for_ever: bool, faults: &mut Faults<'_>) {
     let path = |field: &str| format!("{at}.{field}");
-    match &SpreadKind::from(spread_) {
-        SpreadKind::Constant { .. } | SpreadKind::Uniform { .. } => {}
-        SpreadKind::Exponential { mean } => faults.span_above_zero(&path("mean"), *mean),
-        SpreadKind::LogNormal { mean, cv } | SpreadKind::Gamma { mean, cv } => {
+    match spread_ {
+        Spread::Uniform { min, max } if min > max => faults.add(at, "min is above max in a uniform distribution", "swap them"),
+        Spread::Constant { .. } | Spread::Uniform { .. } => {}
+        Spread::Exponential { mean } => faults.span_above_zero(&path("mean"), *mean),
+        Spread::LogNormal { mean, cv } | Spread::Gamma { mean, cv } => {
             faults.span_above_zero(&path("mean"), *mean);
             faults.positive(&path("cv"), *cv);
         }
-        SpreadKind::Weibull { scale, shape } => {
+        Spread::Weibull { scale, shape } => {
             faults.span_above_zero(&path("scale"), *scale);
             faults.positive(&path("shape"), *shape);
         }
-        SpreadKind::Empirical { values } => faults.count(&path("values"), values.len() as u64, 1, 10_000_000),
-        SpreadKind::Table { at: moments, survival, rest } => {
+        Spread::Empirical { values } => faults.count(&path("values"), values.len() as u64, 1, 10_000_000),
+        Spread::Table { at: moments, survival, rest } => {
             if moments.len() != survival.len() || moments.is_empty() {
                 faults.add(
                     &path("survival"),
@@ -452,7 +446,7 @@ pub(super) fn spread(at: &str, spread_: &Spread, for_ever: bool, faults: &mut Fa
                 faults.span_above_zero(&path("rest"), *rest);
             }
         }
-        SpreadKind::Mixture { part } => {
+        Spread::Mixture { part } => {
             let sum: f64 = part.iter().map(|p| p.share).sum();
             if part.is_empty() || (sum - 1.0).abs() > 1e-9 {
                 faults.add(&path("part"), format!("the shares sum to {sum}, expected 1"), "");

@@ -1,4 +1,4 @@
-//! The tables of a scenario file: the day, the demands that come, the channels they come on.
+//! The tables of a scenario file: the day and the demands that come.
 //!
 //! ```toml
 //! name = "one desk"
@@ -19,8 +19,12 @@
 //! Every other field has a default that changes nothing: no busyness, no wrap-up, no redials. Moments (`from`, `at`) count from
 //! the scenario's start; `start` only says what the clock shows then.
 
+use super::campaign::Campaign;
+use super::channel::Channel;
 use super::fair::FairnessGoals;
 use super::groups::{AiPool, Group};
+use super::pauses::Pauses;
+use super::peak_plans::PeakPeriod;
 use super::plan::Plan;
 use super::quantity::{ClockTime, Rate, Span};
 use super::spread::Spread;
@@ -70,7 +74,8 @@ pub struct Scenario {
     #[serde(default = "one")]
     pub seed: u64,
     /// The contact types.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default)]
+    #[schemars(skip_serializing_if = "Vec::is_empty")]
     pub demand: Vec<Demand>,
     /// The agent groups.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -79,9 +84,18 @@ pub struct Scenario {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ai: Vec<AiPool>,
     /// Channels with limited trunks, or on which an agent handles several contacts at once.
-    #[serde(default, skip_serializing_if = "Vec::is_empty", with = "crate::compat::channels")]
-    #[schemars(with = "Vec<super::channel::ChannelTable>")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub channel: Vec<Channel>,
+    /// Periods in which the policy's peak plans are switched on.
+    #[serde(default, rename = "peak_plan", skip_serializing_if = "Vec::is_empty")]
+    pub peak_periods: Vec<PeakPeriod>,
+    /// Outbound campaigns.
+    #[serde(default, rename = "campaign", skip_serializing_if = "Vec::is_empty")]
+    pub campaigns: Vec<Campaign>,
+    /// How agents pause between contacts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Pauses")]
+    pub pauses: Option<Pauses>,
     /// Targets and costs for `tidegate plan`; `simulate` ignores them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub plan: Option<Plan>,
@@ -157,6 +171,15 @@ pub struct Demand {
     /// A callback offer for waiting customers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub callback: Option<Callback>,
+    /// Mean number of times that an agent answers in one conversation, 1 to 100. Each turn takes one handle time. Default: 1.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub turns: Option<f64>,
+    /// Time from an answer to the customer's next message. Required with more than one turn.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reply_after: Option<Spread>,
+    /// Whether the contacts are e-mail, whose default `assignee_wait` is 8 opening hours instead of 2 minutes.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub email: bool,
 }
 
 /// An arrival process. Set exactly one of `rate`, `contacts` and `recorded`; the other fields modify it.
@@ -273,14 +296,24 @@ pub struct Callback {
     pub attempt: Span,
 }
 
-/// A channel on which an agent can handle several contacts at once. For its trunks see [`WholeScenario::trunks`](super::WholeScenario::trunks).
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Channel {
-    /// The channel's name.
-    pub name: String,
-    /// Handle time multipliers for 1, 2, 3 … concurrent contacts. The first must be 1; the last applies to all higher levels.
-    pub slow_down: Vec<f64>,
+impl Scenario {
+    /// Whether any channel has a limited number of trunks.
+    pub fn has_trunks(&self) -> bool {
+        self.channel.iter().any(|channel| channel.trunks.is_some())
+    }
+
+    /// Whether any demand has more than one turn.
+    pub fn has_turns(&self) -> bool {
+        self.demand.iter().any(|demand| demand.mean_turns() > 1.0)
+    }
+
+    /// The file's text. Reading it gives this scenario again.
+    ///
+    /// # Errors
+    /// A number that TOML cannot hold; a scenario that [`parse`](super::parse) gave can always be written.
+    pub fn to_toml(&self) -> Result<String, toml::ser::Error> {
+        toml::to_string(self)
+    }
 }
 
 pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {

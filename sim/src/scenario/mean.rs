@@ -1,6 +1,6 @@
 //! The mean of a distribution, the same shape with another mean, and a demand with another handle time.
 
-use super::{Demand, Part, Profile, Span, Spread, SpreadKind};
+use super::{Demand, Part, Profile, Span, Spread};
 
 impl Demand {
     /// Sets the average handle time of consecutive intervals, and returns its mean over their `contacts` in seconds.
@@ -28,19 +28,19 @@ impl Demand {
 impl Spread {
     /// The mean in milliseconds; infinite if some values are.
     pub fn mean_ms(&self) -> f64 {
-        match &SpreadKind::from(self) {
-            SpreadKind::Constant { value } => value.ms(),
-            SpreadKind::Uniform { min, max } => min.ms().midpoint(max.ms()),
-            SpreadKind::Exponential { mean } | SpreadKind::LogNormal { mean, .. } | SpreadKind::Gamma { mean, .. } => mean.ms(),
-            SpreadKind::Weibull { scale, shape } => scale.ms() * libm::tgamma(1.0 + 1.0 / shape),
-            SpreadKind::Empirical { values } => values.iter().map(|value| value.ms()).sum::<f64>() / values.len() as f64,
-            SpreadKind::Table { at, survival, rest } => {
+        match self {
+            Self::Constant { value } => value.ms(),
+            Self::Uniform { min, max } => min.ms().midpoint(max.ms()),
+            Self::Exponential { mean } | Self::LogNormal { mean, .. } | Self::Gamma { mean, .. } => mean.ms(),
+            Self::Weibull { scale, shape } => scale.ms() * libm::tgamma(1.0 + 1.0 / shape),
+            Self::Empirical { values } => values.iter().map(|value| value.ms()).sum::<f64>() / values.len() as f64,
+            Self::Table { at, survival, rest } => {
                 let steps = at.iter().zip(survival);
                 let (sum, _, left) =
                     steps.fold((0.0, 0.0, 1.0), |(sum, from, left), (at, after)| (sum + left * (at.ms() - from), at.ms(), *after));
                 if left > 0.0 { sum + left * rest.map_or(f64::INFINITY, |rest| rest.ms()) } else { sum }
             }
-            SpreadKind::Mixture { part } => part.iter().map(|part| part.share * part.spread.mean_ms()).sum(),
+            Self::Mixture { part } => part.iter().map(|part| part.share * part.spread.mean_ms()).sum(),
         }
     }
 
@@ -48,27 +48,26 @@ impl Spread {
     pub fn scaled(&self, factor: f64) -> Option<Self> {
         let one = |span: &Span| Span::from_seconds((span.ms() * factor).round() / 1_000.0);
         let all = |spans: &[Span]| spans.iter().map(one).collect::<Option<Vec<_>>>();
-        let scaled = match &SpreadKind::from(self) {
-            SpreadKind::Constant { value } => SpreadKind::Constant { value: one(value)? },
-            SpreadKind::Uniform { min, max } => SpreadKind::Uniform { min: one(min)?, max: one(max)? },
-            SpreadKind::Exponential { mean } => SpreadKind::Exponential { mean: one(mean)? },
-            SpreadKind::LogNormal { mean, cv } => SpreadKind::LogNormal { mean: one(mean)?, cv: *cv },
-            SpreadKind::Gamma { mean, cv } => SpreadKind::Gamma { mean: one(mean)?, cv: *cv },
-            SpreadKind::Weibull { scale, shape } => SpreadKind::Weibull { scale: one(scale)?, shape: *shape },
-            SpreadKind::Empirical { values } => SpreadKind::Empirical { values: all(values)? },
-            SpreadKind::Table { at, survival, rest } => {
+        Some(match self {
+            Self::Constant { value } => Self::Constant { value: one(value)? },
+            Self::Uniform { min, max } => Self::Uniform { min: one(min)?, max: one(max)? },
+            Self::Exponential { mean } => Self::Exponential { mean: one(mean)? },
+            Self::LogNormal { mean, cv } => Self::LogNormal { mean: one(mean)?, cv: *cv },
+            Self::Gamma { mean, cv } => Self::Gamma { mean: one(mean)?, cv: *cv },
+            Self::Weibull { scale, shape } => Self::Weibull { scale: one(scale)?, shape: *shape },
+            Self::Empirical { values } => Self::Empirical { values: all(values)? },
+            Self::Table { at, survival, rest } => {
                 let rest = match rest {
                     Some(rest) => Some(one(rest)?),
                     None => None,
                 };
-                SpreadKind::Table { at: all(at)?, survival: survival.clone(), rest }
+                Self::Table { at: all(at)?, survival: survival.clone(), rest }
             }
-            SpreadKind::Mixture { part } => {
+            Self::Mixture { part } => {
                 let scaled = |part: &Part| Some(Part { share: part.share, spread: part.spread.scaled(factor)? });
-                SpreadKind::Mixture { part: part.iter().map(scaled).collect::<Option<_>>()? }
+                Self::Mixture { part: part.iter().map(scaled).collect::<Option<_>>()? }
             }
-        };
-        scaled.try_into().ok()
+        })
     }
 }
 
@@ -78,7 +77,7 @@ mod tests {
 
     #[test]
     fn a_scaled_uniform_distribution_stays_uniform() {
-        let uniform = |min, max| Spread::uniform(Span::from_seconds(min)?, Span::from_seconds(max)?);
+        let uniform = |min, max| Some(Spread::Uniform { min: Span::from_seconds(min)?, max: Span::from_seconds(max)? });
         assert_eq!(uniform(10.0, 20.0).expect("a range").scaled(1.5), uniform(15.0, 30.0));
     }
 }

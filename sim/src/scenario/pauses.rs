@@ -3,12 +3,11 @@
 //! Agents pause mostly when nobody waits, so pauses use up the slack that makes a service level. The table is fitted to a call log.
 
 use super::check::Faults;
-use super::whole::WholeScenario;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-pub(super) const KEY: &str = "pauses";
+const KEY: &str = "pauses";
 
 /// The most steps of a rate.
 const STEPS_MAX: usize = 64;
@@ -21,6 +20,7 @@ pub type ByPhase = [f64; 3];
 /// How agents pause between contacts.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline)]
 pub struct Pauses {
     /// Seconds after a contact at which each step of the rates ends, ascending. The last step has no end.
     pub until_s: Vec<f64>,
@@ -47,16 +47,6 @@ pub struct Pauses {
     /// that they take is part of the pauses.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub unqueued: BTreeMap<String, f64>,
-}
-
-/// A scenario's pauses.
-pub fn pauses(scenario: &WholeScenario) -> Option<&Pauses> {
-    scenario.pauses.as_ref()
-}
-
-/// Replaces a scenario's pauses.
-pub fn set_pauses(scenario: &mut WholeScenario, pauses: Option<Pauses>) {
-    scenario.pauses = pauses;
 }
 
 impl Pauses {
@@ -176,11 +166,4 @@ impl Pauses {
         self.unqueued.retain(|name, _| scenario.demand.iter().any(|demand| demand.queue_name() == name));
         self
     }
-}
-
-/// Adds the table to the JSON Schema of a scenario.
-pub(super) fn add_to_schema(schema: &mut serde_json::Value) {
-    let mut own = schemars::schema_for!(Pauses).to_value();
-    own.as_object_mut().into_iter().for_each(|own| own.retain(|key, _| !["$schema", "title"].contains(&key.as_str())));
-    schema["properties"][KEY] = own;
 }

@@ -8,18 +8,19 @@
 //! ```
 
 use super::check::{Faults, ROWS_MAX};
+use super::file::Scenario;
 use super::quantity::Span;
 use super::serving::can_serve;
-use super::whole::WholeScenario;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tidegate_core::policy::{PeakAction, WholePolicy};
 
-pub(super) const KEY: &str = "peak_plan";
+const KEY: &str = "peak_plan";
 
 /// A period in which one of the policy's peak plans is switched on.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(inline, title = "PeakPeriod")]
 #[non_exhaustive]
 pub struct PeakPeriod {
     /// The name of a `[[peak_plan]]` of the policy.
@@ -53,9 +54,10 @@ pub(super) fn check(periods: &[PeakPeriod], faults: &mut Faults<'_>) {
 }
 
 /// Checks periods against the policy's plans: each names one, and someone can serve what it diverts.
-pub(super) fn check_against(whole: &WholeScenario, policy: &WholePolicy, faults: &mut Faults<'_>) {
-    let (scenario, periods, base, plans) = (whole.base(), whole.peak_periods(), policy.base(), policy.peak_plans());
-    for (i, period) in periods.iter().enumerate().take(ROWS_MAX) {
+pub(super) fn check_against(scenario: &Scenario, policy: &WholePolicy, faults: &mut Faults<'_>) {
+    let base = policy.base();
+    let plans = policy.peak_plans();
+    for (i, period) in scenario.peak_periods.iter().enumerate().take(ROWS_MAX) {
         let field = format!("{KEY}[{i}].name");
         let Some(plan) = plans.iter().find(|plan| plan.name == period.name) else {
             faults.unknown(&field, &period.name, &plans.iter().map(|plan| plan.name.clone()).collect::<Vec<_>>());
@@ -81,15 +83,4 @@ pub(super) fn check_against(whole: &WholeScenario, policy: &WholePolicy, faults:
             }
         }
     }
-}
-
-/// Adds the tables to the JSON Schema of a scenario.
-pub(super) fn add_to_schema(schema: &mut serde_json::Value) {
-    let mut period = schemars::schema_for!(PeakPeriod);
-    period.remove("$schema");
-    schema["properties"][KEY] = serde_json::json!({
-        "description": "Periods in which the policy's peak plans are switched on.",
-        "type": "array",
-        "items": period,
-    });
 }

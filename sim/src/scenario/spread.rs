@@ -5,18 +5,24 @@
 //! never give up, unless `rest` says how long they stay on average.
 
 use super::quantity::Span;
-use super::spread_kind::SpreadKind;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A probability distribution of a duration. For a uniform one see [`Spread::uniform`].
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(try_from = "SpreadKind", into = "SpreadKind")]
+/// A probability distribution of a duration.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "kind", rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Spread {
     /// Always the same.
     Constant {
         /// The value.
         value: Span,
+    },
+    /// Every duration between two bounds is equally likely.
+    Uniform {
+        /// The lower bound.
+        min: Span,
+        /// The upper bound.
+        max: Span,
     },
     /// Exponential.
     Exponential {
@@ -56,6 +62,7 @@ pub enum Spread {
         /// Share remaining after each step, falling, from below 1 to at least 0.
         survival: Vec<f64>,
         /// Mean remaining time (exponential) after the last step. Default: unlimited.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
         rest: Option<Span>,
     },
     /// A mixture of several distributions.

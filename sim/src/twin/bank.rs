@@ -101,7 +101,7 @@ pub enum PlayError {
 /// [`PlayError`].
 pub fn play(script: &Script, options: Play) -> Result<BankRun, PlayError> {
     let mut floor = Floor::new(script, options);
-    let policy = policy::whole_policy()?;
+    let policy = policy::policy()?;
     floor.open(&policy.encode(policy.required_version()));
     floor.run();
     Ok(floor.close())

@@ -12,7 +12,7 @@ mod arrival;
 mod entries;
 mod follow;
 mod parity;
-pub(crate) mod recorded;
+mod recorded;
 mod replay;
 
 pub mod bank;

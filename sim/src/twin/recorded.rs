@@ -13,7 +13,7 @@ use tidegate_core::policy::WholePolicy;
 use tidegate_model::codec::Entry;
 use tidegate_model::input::{Admin, ContactRequest, Inbound, InboundAct, Input, SeatAct, SeatInput};
 use tidegate_model::output::{Outcome, Output, Presence, Progress, Rescind, SeatNotice};
-use tidegate_model::policy::{AgentProfile, Policy};
+use tidegate_model::policy::AgentProfile;
 use tidegate_model::record::{ContactRecord, Direction};
 use tidegate_model::task::{Task, TaskAction};
 use tidegate_model::{AccountId, ClaimId, ContactId, Level, ReasonName, SeatId, SkillName, TenantId, Timestamp};
@@ -47,7 +47,7 @@ pub struct SignedIn {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Recorded {
     /// The policy that was active last.
-    pub policy: Option<Policy>,
+    pub policy: Option<WholePolicy>,
     /// How often another policy became active.
     pub policy_changes: u64,
     /// The roster.
@@ -74,15 +74,6 @@ pub struct Recorded {
     pub open: u64,
     /// The first and the last entry's time.
     pub span: Option<(Timestamp, Timestamp)>,
-}
-
-/// One tenant's day with its whole policy.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct WholeRecording {
-    /// Contacts and agents. Its own `policy` is not set.
-    pub base: Recorded,
-    /// The policy that was active last.
-    pub policy: Option<WholePolicy>,
     /// When peak plans were on: each plan with the start and the end. Those of one plan do not overlap.
     pub peak_periods: Vec<(ReasonName, Timestamp, Timestamp)>,
 }
@@ -97,8 +88,6 @@ pub struct Recorder {
 #[derive(Debug, Default)]
 struct Tenant {
     recorded: Recorded,
-    policy: Option<WholePolicy>,
-    peak_periods: Vec<(ReasonName, Timestamp, Timestamp)>,
     hash: Option<[u8; 32]>,
     seats: BTreeMap<SeatId, Seat>,
     offered: BTreeMap<ClaimId, Timestamp>,
@@ -118,10 +107,10 @@ struct Seat {
     ready: Vec<(Timestamp, Timestamp)>,
 }
 
-impl WholeRecording {
+impl Recorder {
     /// What was written down, each tenant with what the replay kept of its contacts.
-    pub fn by_tenant(recorder: Recorder, replay: &ReplayReport) -> BTreeMap<TenantId, Self> {
-        recorder.tenants.into_iter().map(|(id, tenant)| (id, tenant.finish(replay.tenants.get(&id)))).collect()
+    pub fn finish(self, replay: &ReplayReport) -> BTreeMap<TenantId, Recorded> {
+        self.tenants.into_iter().map(|(id, tenant)| (id, tenant.finish(replay.tenants.get(&id)))).collect()
     }
 }
 
@@ -155,14 +144,14 @@ impl Witness for Recorder {
             },
             Input::Admin(Admin::Policy { plan, .. }) => {
                 // What the machine refuses it says itself: `PolicyActive` counts.
-                tenant.policy = WholePolicy::decode(plan).or(tenant.policy.take());
+                tenant.recorded.policy = WholePolicy::decode(plan).or(tenant.recorded.policy.take());
             }
             Input::Admin(Admin::PeakPlan { name, lasts }) => {
                 // A switch replaces the plan's earlier expiry.
-                if let Some((.., until)) = tenant.peak_periods.iter_mut().rfind(|(plan, ..)| *plan == name) {
+                if let Some((.., until)) = tenant.recorded.peak_periods.iter_mut().rfind(|(plan, ..)| *plan == name) {
                     *until = entry.at.min(*until);
                 }
-                tenant.peak_periods.extend((lasts.0 > 0).then(|| (name, entry.at, entry.at + lasts)));
+                tenant.recorded.peak_periods.extend((lasts.0 > 0).then(|| (name, entry.at, entry.at + lasts)));
             }
             Input::Admin(Admin::Agent { seat, profile }) => {
                 if let Some(profile) = payload::read_agent(profile) {
@@ -266,7 +255,7 @@ impl Tenant {
         }
     }
 
-    fn finish(mut self, report: Option<&TenantReport>) -> WholeRecording {
+    fn finish(mut self, report: Option<&TenantReport>) -> Recorded {
         let end = self.recorded.span.map_or(Timestamp(0), |(_, last)| last);
         for (id, mut seat) in std::mem::take(&mut self.seats) {
             seat.ready.extend(seat.since.map(|since| (since, end)));
@@ -277,6 +266,6 @@ impl Tenant {
         if let Some(report) = report {
             (self.recorded.contacts, self.recorded.open) = (report.contacts.clone(), report.ledger.open());
         }
-        WholeRecording { base: self.recorded, policy: self.policy, peak_periods: self.peak_periods }
+        self.recorded
     }
 }

@@ -5,7 +5,7 @@
 //! tables alone.
 
 use crate::kernel::sample::{Distribution, SampleError, Uniform, pick, standard_exponential};
-use crate::scenario::{Spread, SpreadKind};
+use crate::scenario::Spread;
 
 /// A distribution of a span in milliseconds.
 #[derive(Clone, Debug)]
@@ -37,20 +37,22 @@ impl Sampler {
     /// # Errors
     /// A parameter that [`crate::scenario::parse`] would have refused.
     pub fn new(spread: &Spread) -> Result<Self, SampleError> {
-        Ok(Self(match &SpreadKind::from(spread) {
-            SpreadKind::Uniform { min, max } => Kind::Between { min: min.ms(), width: max.ms() - min.ms() },
-            SpreadKind::Constant { value } => Kind::Constant(value.ms()),
-            SpreadKind::Exponential { mean } => {
+        Ok(Self(match spread {
+            // Equal bounds draw no random number.
+            Spread::Uniform { min, max } if min == max => Kind::Constant(min.ms()),
+            Spread::Uniform { min, max } => Kind::Between { min: min.ms(), width: max.ms() - min.ms() },
+            Spread::Constant { value } => Kind::Constant(value.ms()),
+            Spread::Exponential { mean } => {
                 Distribution::exponential(mean.ms())?;
                 Kind::Exponential(mean.ms())
             }
-            SpreadKind::LogNormal { mean, cv } => {
+            Spread::LogNormal { mean, cv } => {
                 let variance = libm::log1p(cv * cv);
                 Kind::Plain(Distribution::log_normal(libm::log(mean.ms()) - variance / 2.0, variance.sqrt())?)
             }
-            SpreadKind::Gamma { mean, cv } => Kind::Plain(Distribution::gamma(1.0 / (cv * cv), mean.ms() * cv * cv)?),
-            SpreadKind::Weibull { scale, shape } => Kind::Plain(Distribution::weibull(*shape, scale.ms())?),
-            SpreadKind::Empirical { values } => {
+            Spread::Gamma { mean, cv } => Kind::Plain(Distribution::gamma(1.0 / (cv * cv), mean.ms() * cv * cv)?),
+            Spread::Weibull { scale, shape } => Kind::Plain(Distribution::weibull(*shape, scale.ms())?),
+            Spread::Empirical { values } => {
                 if values.is_empty() {
                     return Err(SampleError::Empty);
                 }
@@ -58,12 +60,12 @@ impl Sampler {
                 values.sort_by(f64::total_cmp);
                 Kind::Values(values)
             }
-            SpreadKind::Table { at, survival, rest } => Kind::Table {
+            Spread::Table { at, survival, rest } => Kind::Table {
                 at: at.iter().map(|at| at.ms()).collect(),
                 survival: survival.clone(),
                 rest: rest.map_or(f64::INFINITY, |rest| rest.ms()),
             },
-            SpreadKind::Mixture { part } => {
+            Spread::Mixture { part } => {
                 let mut sum = 0.0;
                 let mut parts = Vec::with_capacity(part.len());
                 for one in part {
@@ -78,8 +80,9 @@ impl Sampler {
     /// An exponential one that gives a long span for the random number for which one of `other` does, where that takes one number a sample.
     #[must_use]
     pub fn in_step_with(self, other: &Spread) -> Self {
-        match (self.0, SpreadKind::from(other)) {
-            (Kind::Exponential(mean), SpreadKind::LogNormal { .. } | SpreadKind::Uniform { .. } | SpreadKind::Empirical { .. }) => {
+        match (self.0, other) {
+            (kind, Spread::Uniform { min, max }) if min == max => Self(kind),
+            (Kind::Exponential(mean), Spread::LogNormal { .. } | Spread::Uniform { .. } | Spread::Empirical { .. }) => {
                 Self(Kind::RisingExponential(mean))
             }
             (kind, _) => Self(kind),

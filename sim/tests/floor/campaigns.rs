@@ -2,9 +2,9 @@
 
 use crate::floor::kit::{example, nightly, policy, run, setup};
 use tidegate_sim::floor::Setup;
-use tidegate_sim::internal::campaigns::{CampaignOutcome, CampaignReport, CampaignRuns, replicate};
-use tidegate_sim::run::{Alone, RunConfig, simulate};
-use tidegate_sim::scenario::WholeScenario;
+use tidegate_sim::internal::campaigns::{CampaignOutcome, CampaignReport, CampaignRuns};
+use tidegate_sim::run::{Alone, Outcome, RunConfig, simulate};
+use tidegate_sim::scenario::{Scenario, parse};
 
 const USUAL: &str = "answers = 0.3\ntalk = { kind = 'log-normal', mean = '150s', cv = 0.8 }";
 const FIXED: &str = "answer_after = { kind = 'constant', value = '10s' }\ntalk = { kind = 'constant', value = '50s' }";
@@ -22,12 +22,12 @@ fn centre(agents: u32, length: &str, campaign: &str) -> Setup {
 }
 
 fn play(setup: &Setup, seed: u64) -> Vec<CampaignOutcome> {
-    replicate(setup, seed, 0, &mut setup.tallies(), None).1
+    setup.replicate(seed, 0, false, &mut setup.tallies()).campaigns
 }
 
 fn runs(setup: &Setup, replications: u64, shard: (u64, u64)) -> CampaignRuns {
-    CampaignRuns::of(&simulate(setup, &RunConfig { seed: 1, replications, antithetic: false, precision: None, shard }, &Alone))
-        .clone()
+    let part = simulate(setup, &RunConfig { seed: 1, replications, antithetic: false, precision: None, shard }, &Alone);
+    Outcome::new(setup, String::new(), 1, false, part).campaign_runs
 }
 
 fn report(setup: &Setup, replications: u64) -> CampaignReport {
@@ -87,9 +87,9 @@ fn a_reserve_protects_inbound_and_inbound_takes_no_held_agent() {
     let [none, some, all] = [0, 3, 12].map(|reserve| {
         let policy = policy(&[("a", 0)]).replace("length_max", &format!("outbound_reserve = {reserve}\nlength_max"));
         let setup = setup(&text(12, "8h", &format!("{USUAL}\n{INBOUND}")), &policy);
-        let (day, campaigns) = replicate(&setup, 1, 0, &mut setup.tallies(), None);
-        assert_eq!(campaigns[0].abandoned, 0);
-        (day.demands[0].counts, campaigns[0].attempts)
+        let day = setup.replicate(1, 0, false, &mut setup.tallies());
+        assert_eq!(day.campaigns[0].abandoned, 0);
+        (day.demands[0].counts, day.campaigns[0].attempts)
     });
     assert!(none.0.wait_ms > 3 * some.0.wait_ms && some.0.wait_ms > all.0.wait_ms);
     assert!(none.1 > some.1 && some.1 > 0 && all.1 == 0);
@@ -146,19 +146,17 @@ fn every_attempt_has_a_result_and_shards_add_up() {
     let mut merged = runs(&setup, 2, (2, 2));
     merged.merge(runs(&setup, 2, (1, 2)));
     assert_eq!(merged, whole);
-    let scenario = setup.whole_scenario();
-    assert_eq!(&WholeScenario::parse("again", &scenario.to_toml().unwrap()).unwrap(), scenario);
-    assert_eq!(&serde_json::from_value::<WholeScenario>(serde_json::to_value(scenario).unwrap()).unwrap(), scenario);
+    let scenario = setup.scenario();
+    assert_eq!(&parse("again", &scenario.to_toml().unwrap()).unwrap(), scenario);
+    assert_eq!(&serde_json::from_value::<Scenario>(serde_json::to_value(scenario).unwrap()).unwrap(), scenario);
 }
 
 #[test]
 fn faults_name_their_field() {
     let refused = |text: String| {
         let text = format!("policy = 'p'\n{text}");
-        match WholeScenario::parse("s", &text) {
-            Ok(scenario) => {
-                Setup::from_policy_text(scenario, "s", &text, "p", &policy(&[("a", 0), ("b", 0)])).unwrap_err().to_string()
-            }
+        match parse("s", &text) {
+            Ok(scenario) => Setup::new(scenario, "s", &text, "p", &policy(&[("a", 0), ("b", 0)])).unwrap_err().to_string(),
             Err(faults) => faults.to_string(),
         }
     };

@@ -6,6 +6,7 @@
 //! levels and seats of several units. A changed rule on one side must be seen: the last test breaks one.
 
 use tidegate_core::guard::Guard;
+use tidegate_core::policy::WholePolicy;
 use tidegate_core::{SEM_VERSION, Tenant, payload};
 use tidegate_model::call::{Call, CallEvent};
 use tidegate_model::input::{Admin, ContactRequest, FirstOwner, Inbound, InboundAct, Input, SeatAct, SeatInput};
@@ -14,7 +15,7 @@ use tidegate_model::internal::campaign::{
 };
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Item, Output, SeatNotice};
-use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Policy, Requirement};
+use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Requirement};
 use tidegate_model::task::{PreferredAgents, Task, TaskAction};
 use tidegate_model::{
     AccountId, ClaimId, ClassName, CommandId, ConversationId, CustomerId, EventId, Level, Millis, NodeId, OfferId, QueueName,
@@ -150,12 +151,12 @@ handle = { kind = "exponential", mean = "200s" }
 wrap_up = { kind = "exponential", mean = "8s" }
 "#;
 
-fn setup() -> (Setup, Policy) {
+fn setup() -> (Setup, WholePolicy) {
     setup_of(POLICY, SCENARIO)
 }
 
-fn setup_of(policy: &str, scenario: &str) -> (Setup, Policy) {
-    let policy = tidegate_core::policy::parse("policy", policy).unwrap_or_else(|errors| panic!("{errors}"));
+fn setup_of(policy: &str, scenario: &str) -> (Setup, WholePolicy) {
+    let policy = WholePolicy::parse("policy", policy).unwrap_or_else(|errors| panic!("{errors}"));
     let text = format!("policy = \"inside\"\n{scenario}");
     let scenario = parse("parity.toml", &text).unwrap_or_else(|errors| panic!("{errors}"));
     let setup = Setup::with_policy(scenario, "parity.toml", &text, policy.clone()).unwrap_or_else(|error| panic!("{error}"));
@@ -219,7 +220,7 @@ impl Twin {
                 twin.put(0, Input::Admin(Admin::Agent { seat: SeatId(agent), profile: &payload::agent(&profile) }));
             }
         }
-        for (id, campaign) in (1..).zip(campaigns::campaigns(setup.whole_scenario())) {
+        for (id, campaign) in (1..).zip(&setup.scenario().campaigns) {
             let pacing = Pacing {
                 mode: if campaign.mode == campaigns::Mode::Predictive { Mode::Predictive } else { Mode::Progressive },
                 is_running: true,
@@ -318,8 +319,8 @@ impl Twin {
 }
 
 /// Differences between the floor's decisions and the tenant's, and how many decisions there were.
-fn compare(setup: &Setup, policy: &Policy) -> (usize, usize) {
-    compare_under(setup, &tidegate_core::policy::encode_with_peak_plans(policy, setup.options(), setup.peak_plans()))
+fn compare(setup: &Setup, policy: &WholePolicy) -> (usize, usize) {
+    compare_under(setup, &policy.encode(policy.required_version()))
 }
 
 /// As [`compare`], with the tenant's policy encoded.
@@ -397,7 +398,7 @@ fn compare_under(setup: &Setup, plan: &[u8]) -> (usize, usize) {
             }
             Happened::SwitchesPlan { at_ms, period } => {
                 twin.until(at_ms);
-                let period = &setup.peak_periods()[period as usize];
+                let period = &setup.scenario().peak_periods[period as usize];
                 let switch = Admin::PeakPlan { name: ReasonName::of(&period.name), lasts: Millis(period.lasts.whole_ms()) };
                 twin.put(at_ms, Input::Admin(switch));
             }
@@ -484,10 +485,9 @@ fn a_backlog_with_deadlines_in_opening_hours_is_worked_off_alike() {
     let hours = "hours = \"office\"\nclosed = \"wait\"\nweight = \"-1d\"\noverdue_after = \"15min\"\n\
                  [[hours]]\nname = \"office\"\nzone = \"UTC\"\nopen = { mon-sun = \"01:00-01:30, 02:00-24:00\" }\n";
     let text = format!("deadlines_in_opening_hours = true\n{MIXED}{hours}");
-    let (_, options) = tidegate_core::policy::parse_with_options("policy", &text).expect("valid");
     let scenario = format!("{}{LETTERS}", SCENARIO.replace("\"12/min\"", "\"20/min\""));
-    let (plain, policy) = setup_of(&text, &scenario);
-    let setup = setup_of(&text, &scenario).0.with_options(options);
+    let (plain, _) = setup_of(&format!("{MIXED}{hours}"), &scenario);
+    let (setup, policy) = setup_of(&text, &scenario);
     let (differences, decisions) = compare(&setup, &policy);
     assert!(decisions > 2_000 && differences == 0, "{differences} of {decisions} decisions differ");
     let decided = |setup: &Setup| {
@@ -648,7 +648,6 @@ fn routing_settings_decide_alike_and_each_one_matters() {
         let (differences, decisions) = compare(&setup, &policy);
         assert!(decisions > 1_500 && differences == 0, "case {case}: {differences} of {decisions} decisions differ");
     }
-    // Set up from a released `Policy`, which carries these settings too.
     let digest = |policy: &str| {
         let setup = setup_of(policy, &scenario).0;
         setup.replicate(5, 0, false, &mut setup.tallies()).digest
@@ -691,7 +690,7 @@ fn later_turns_wait_for_their_assignee_alike() {
             _ => {}
         });
         assert!(by_assignee > 100 && by_another > 50, "{case}: {by_assignee} turns for their assignee, {by_another} for another");
-        (case, compare_under(&setup, &setup.whole_policy().encode(SEM_VERSION)))
+        (case, compare_under(&setup, &setup.policy().encode(SEM_VERSION)))
     });
     assert!(found.iter().all(|(_, (differences, _))| *differences == 0), "differences and decisions: {found:?}");
 }
@@ -699,7 +698,7 @@ fn later_turns_wait_for_their_assignee_alike() {
 #[test]
 fn another_wait_for_the_assignee_would_be_seen() {
     let setup = with_turns(POLICY, SCENARIO);
-    let mut other = setup.whole_policy().clone();
+    let mut other = setup.policy().clone();
     other.set_async_queue("sales", other.async_queue("sales").map(|queue| queue.with_assignee_wait(Some(Millis(69_000)))));
     let (differences, decisions) = compare_under(&setup, &other.encode(SEM_VERSION));
     assert!(differences > 0, "a wait of 69 s instead of 70 s changed none of {decisions} decisions");
@@ -710,7 +709,7 @@ fn a_scenario_keeps_and_checks_its_preferred_agents() {
     let scenario = setup_of(ROUTING, &routing_scenario()).0.scenario().clone();
     let written = scenario.to_toml().expect("a scenario");
     assert_eq!(parse("again.toml", &written).as_ref(), Ok(&scenario));
-    assert!(scenario.preferred_agents("accounts").len() == 3 && !scenario.has_trunks());
+    assert!(scenario.channel[0].preferred_agents.len() == 3 && !scenario.has_trunks());
     for (good, bad) in [("score = 90", "score = 101"), ("group = \"juniors", "group = \"junors"), ("channel = \"", "#")] {
         let faults = parse("bad.toml", &written.replace(good, bad)).expect_err(bad);
         assert!(faults.to_string().contains("preferred_agents"), "{faults}");
@@ -746,9 +745,9 @@ fn every_dialling_decision_is_the_tenants() {
     for policy in [POLICY, MIXED] {
         let policy = policy.replace("name = \"sales\"", "name = \"sales\"\noutbound_reserve = 2");
         let setup = crate::floor::kit::setup(&(SCENARIO.replace("\"3h\"", "\"70min\"") + CAMPAIGNS), &policy);
-        let (_, outcomes) = campaigns::replicate(&setup, 5, 0, &mut setup.tallies(), None);
+        let outcomes = setup.replicate(5, 0, false, &mut setup.tallies()).campaigns;
         assert!(outcomes[0].abandoned > 0 && outcomes.iter().all(|outcome| outcome.attempts > 200), "{outcomes:?}");
-        let mut policy = setup.whole_policy().clone();
+        let mut policy = setup.policy().clone();
         assert_eq!(compare_under(&setup, &policy.encode(SEM_VERSION)).0, 0);
         policy.set_outbound_reserve("sales", 1);
         assert!(compare_under(&setup, &policy.encode(SEM_VERSION)).0 > 0, "another reserve went unnoticed");

@@ -122,12 +122,11 @@ fn trunks_and_uniform_distributions_are_written_back_and_checked() {
     let good = format!("policy = 'p.toml'\n{}", text(&demand("a", 1.0, UNIFORM, ""), 1, "trunks = 7"));
     let scenario = parse("s.toml", &good).expect("a scenario");
     let seconds = |n| Span::from_seconds(n).expect("a span");
-    assert_eq!(scenario.demand[0].handle.as_uniform(), Some((seconds(20.0), seconds(100.0))));
-    assert_eq!((scenario.trunks("phone"), scenario.channels().count()), (Some(7), 1));
+    assert_eq!(scenario.demand[0].handle, Spread::Uniform { min: seconds(20.0), max: seconds(100.0) });
+    assert_eq!((scenario.channel[0].trunks, scenario.channel.len()), (Some(7), 1));
     let written = scenario.to_toml().expect("written");
     assert!(written.contains("kind = \"uniform\"") && written.contains("trunks = 7"), "{written}");
     assert_eq!(parse("s.toml", &written), Ok(scenario));
-    assert_eq!(Spread::Empirical { values: vec![seconds(1.0), seconds(2.0)] }.as_uniform(), None);
     for (right, wrong, says) in [
         ("trunks = 7", "trunks = 0", "channel[0].trunks: 0; expected 1 to"),
         ("channel = 'phone'\n", "", "no demand uses this channel"),

@@ -6,7 +6,6 @@
 
 use crate::floor::kit::{example, nightly, ratio, run};
 use tidegate_sim::floor::Replication;
-use tidegate_sim::internal::campaigns::replicate;
 
 const NORMAL_975: f64 = 1.959_963_985;
 
@@ -58,14 +57,14 @@ fn three_types_and_two_groups() {
 #[test]
 fn inbound_blended_with_a_dialler() {
     let setup = example("blend.toml", str::to_owned);
-    let days: Vec<_> = (0..days()).map(|day| replicate(&setup, 42, day, &mut setup.tallies(), None)).collect();
-    overlaps("attempts", &days, |(_, c)| (c[0].attempts as f64, 1.0), (1_093.0, 1_125.1));
-    overlaps("outbound connected", &days, |(_, c)| (c[0].connected as f64, 1.0), (294.637, 303.115));
-    overlaps("outbound abandoned", &days, |(_, c)| (c[0].abandoned as f64, 1.0), (22.548, 23.492));
-    overlaps("served", &days, |(d, _)| (sum(d, |c| c.served), 1.0), (834.193, 852.761));
-    overlaps("abandoned", &days, |(d, _)| (sum(d, |c| c.abandoned), 1.0), (4.495, 5.735));
-    overlaps("service level", &days, |(d, _)| (sum(d, |c| c.left_within), sum(d, |c| c.offered)), (0.9493, 0.9578));
+    let days: Vec<_> = (0..days()).map(|day| setup.replicate(42, day, false, &mut setup.tallies())).collect();
+    overlaps("attempts", &days, |d| (d.campaigns[0].attempts as f64, 1.0), (1_093.0, 1_125.1));
+    overlaps("outbound connected", &days, |d| (d.campaigns[0].connected as f64, 1.0), (294.637, 303.115));
+    overlaps("outbound abandoned", &days, |d| (d.campaigns[0].abandoned as f64, 1.0), (22.548, 23.492));
+    overlaps("served", &days, |d| (sum(d, |c| c.served), 1.0), (834.193, 852.761));
+    overlaps("abandoned", &days, |d| (sum(d, |c| c.abandoned), 1.0), (4.495, 5.735));
+    overlaps("service level", &days, |d| (sum(d, |c| c.left_within), sum(d, |c| c.offered)), (0.9493, 0.9578));
     for (group, published) in [(0.81135, 0.82058), (0.55237, 0.56092)].into_iter().enumerate() {
-        overlaps("occupancy", &days, |(d, _)| (d.groups[group].busy_ms as f64, d.groups[group].staffed_ms as f64), published);
+        overlaps("occupancy", &days, |d| (d.groups[group].busy_ms as f64, d.groups[group].staffed_ms as f64), published);
     }
 }

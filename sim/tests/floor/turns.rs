@@ -2,7 +2,7 @@
 
 use crate::floor::kit::{policy, run, setup};
 use tidegate_sim::floor::{Happened, Setup};
-use tidegate_sim::scenario::{WholeScenario, schema};
+use tidegate_sim::scenario::{parse, schema};
 
 const TURNS: &str = "turns = 2\nreply_after = { kind = 'constant', value = '5min' }";
 
@@ -84,10 +84,10 @@ fn bad_turns_are_reported_at_their_line() {
         (TURNS.replace("'constant', value = '5min'", "'exponential', mean = '0s'"), 9, "reply_after.mean"),
     ];
     for (keys, line, expected) in cases {
-        let found = WholeScenario::parse("s.toml", &format!("{head}{keys}")).expect_err(&keys).to_string();
+        let found = parse("s.toml", &format!("{head}{keys}")).expect_err(&keys).to_string();
         assert!(found.contains(&format!("s.toml:{line}:")) && found.contains(expected), "{keys}: {found}");
     }
-    assert!(WholeScenario::parse("s.toml", &format!("{head}{}", TURNS.replace('2', "100"))).is_ok());
+    assert!(parse("s.toml", &format!("{head}{}", TURNS.replace('2', "100"))).is_ok());
     let schema = schema();
     for key in ["handle", "turns", "reply_after", "email"] {
         assert!(schema["$defs"]["Demand"]["properties"][key]["description"].is_string(), "{key}");

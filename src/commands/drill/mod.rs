@@ -163,8 +163,8 @@ pub fn run(args: &Drill, lang: Lang) -> Result<(), Failure> {
     // For errors with the file's own lines.
     simulate::read_in(&path, lang)?;
     let texts = simulate::texts_in(&path, lang)?;
-    let options = options(args, texts.scenario.base().start);
-    let script = Script::from_whole(texts.scenario, &texts.policy, options)?;
+    let options = options(args, texts.scenario.start);
+    let script = Script::new(texts.scenario, &texts.policy, options)?;
     if args.prepare {
         return prepare(args, &script, lang);
     }

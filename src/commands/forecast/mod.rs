@@ -156,8 +156,8 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
         return Err(Failure::Input(anyhow!("{}: unique_id: {names}: {remedy} {known}", path.display())));
     }
     let scenario = args.scenario.as_deref().map(|path| simulate::read_in(path, lang)).transpose()?;
-    let mut scenario = scenario.map(|(setup, _)| setup.whole_scenario().clone());
-    let days = usize::from(args.days.unwrap_or(scenario.as_ref().map_or(7, |scenario| days_of(scenario.base()))));
+    let mut scenario = scenario.map(|(setup, _)| setup.scenario().clone());
+    let days = usize::from(args.days.unwrap_or(scenario.as_ref().map_or(7, days_of)));
     let last = series.iter().filter_map(|series| series.days.keys().next_back()).max().map_or(0, |day| day.0);
     let first = args.begin.unwrap_or(DayNumber(last + i64::from(!args.today)));
     let mut notes =
@@ -183,8 +183,8 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
         write_intervals(path, args, &forecasts, &past.describe(args.chat)?, &events, first, lang)?;
     }
     if let (Some(from), Some(to), Some(scenario)) = (&args.scenario, &args.output, &mut scenario) {
-        put(from, scenario.base_mut(), &forecasts, args.keep_aht, lang)?;
-        notes.extend(move_plan(scenario.base_mut(), first, args.read.zone.as_ref(), lang)?);
+        put(from, scenario, &forecasts, args.keep_aht, lang)?;
+        notes.extend(move_plan(scenario, first, args.read.zone.as_ref(), lang)?);
         plan::write_staffed(from, to, scenario.clone())?;
     }
     if args.json {

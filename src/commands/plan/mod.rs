@@ -28,7 +28,7 @@ use tidegate_plan::{PlanError, Planner, Stage, Standing};
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::floor::Setup;
 use tidegate_sim::internal::campaigns::{CampaignReport, campaigns};
-use tidegate_sim::scenario::{Scenario, WholeScenario, fault_at};
+use tidegate_sim::scenario::{Scenario, fault_at};
 
 /// What the command answers.
 #[derive(Debug, Serialize)]
@@ -62,24 +62,19 @@ pub fn run(args: &Plan, lang: Lang) -> Result<(), Failure> {
         Some(times) => simulate::read_at_peak(&args.scenario, times, lang)?,
         None => simulate::read_in(&args.scenario, lang)?,
     };
-    let mut terms = options::read(args, setup.whole_scenario().base(), lang)?;
+    let mut terms = options::read(args, setup.scenario(), lang)?;
     let options = &terms.options;
     let input = |error: &dyn std::fmt::Display| Failure::Input(anyhow!("{}: {error}", args.scenario.display()));
-    let mut applied = options.apply(setup.whole_scenario().base()).map_err(|error| input(&error))?;
+    let mut applied = options.apply(setup.scenario()).map_err(|error| input(&error))?;
     if let (Some(plan), Some(day)) = (&mut applied.plan, options.first_day) {
         // A workbook has dates and no time zone, so its clock stands for UTC.
         let minute = applied.start.seconds() / 60;
         plan.begins = format!("{}T{:02}:{:02}Z", DayNumber(day).date(), minute / 60, minute % 60).parse().ok();
     }
-    let setup = Setup::from_whole(
-        setup.whole_scenario().with_base(applied),
-        &args.scenario.display().to_string(),
-        "",
-        setup.whole_policy().clone(),
-    );
+    let setup = Setup::with_policy(applied, &args.scenario.display().to_string(), "", setup.policy().clone());
     let setup = setup.map_err(|error| Failure::Input(anyhow!("{error}")))?;
     if let (Some(file), Some(rostering)) = (&args.keep, &mut terms.rostering) {
-        rostering.kept = shifts::read_file(args, file, setup.whole_scenario().base(), lang, read_shifts)?;
+        rostering.kept = shifts::read_file(args, file, setup.scenario(), lang, read_shifts)?;
     }
     let crew = Threads::new(args.threads, 0, None);
     match &args.roster {
@@ -90,10 +85,10 @@ pub fn run(args: &Plan, lang: Lang) -> Result<(), Failure> {
 
 /// Scores another tool's roster.
 fn score(args: &Plan, file: &Path, setup: &Setup, terms: &Terms, hash: String, crew: &Threads, lang: Lang) -> Result<(), Failure> {
-    let scenario = setup.whole_scenario().base();
+    let scenario = setup.scenario();
     let (returned, roster, staffed) = shifts::returned(args, file, setup, terms, hash, crew, lang)?;
     if let Some(path) = &args.output {
-        write_staffed(&args.scenario, path, setup.whole_scenario().with_base(staffed))?;
+        write_staffed(&args.scenario, path, staffed)?;
     }
     shifts::files(args, scenario, setup, None, Some(&roster), crew)?;
     print(args.json, &returned, |out| shifts::print_returned(scenario, &returned, lang, out))?;
@@ -112,7 +107,7 @@ fn broken_rules(lang: Lang) -> Failure {
 
 /// Makes the plan, prints it, and writes its files.
 fn make(args: &Plan, setup: &Setup, terms: &Terms, config_sha256: String, crew: &Threads, lang: Lang) -> Result<(), Failure> {
-    let (scenario, options) = (setup.whole_scenario().base(), &terms.options);
+    let (scenario, options) = (setup.scenario(), &terms.options);
     shifts::check_files(args, scenario, options)?;
     args.workbook.iter().try_for_each(|path| sheets::check(path, args, scenario, lang))?;
     eprintln!(
@@ -147,7 +142,7 @@ fn make(args: &Plan, setup: &Setup, terms: &Terms, config_sha256: String, crew: 
         Err(failure) => (None, Some(failure)),
     };
     let mut answer = Answer { config_sha256, solution, why, by_agent, campaigns: Vec::new() };
-    let needs_run = args.report.is_some() || !campaigns(setup.whole_scenario()).is_empty();
+    let needs_run = args.report.is_some() || !setup.scenario().campaigns.is_empty();
     let proof = needs_run.then(|| page::play(args, &answer, setup, crew, lang)).transpose();
     answer.campaigns = proof.iter().flatten().flat_map(|proof| proof.campaigns()).collect();
     let Solution { plan, shifts: made, .. } = &answer.solution;
@@ -158,7 +153,7 @@ fn make(args: &Plan, setup: &Setup, terms: &Terms, config_sha256: String, crew: 
     }
     // A file that cannot be written costs no plan: it is printed all the same.
     let written = [
-        args.output.iter().try_for_each(|path| write_staffed(&args.scenario, path, answer.solution.whole_staffed().clone())),
+        args.output.iter().try_for_each(|path| write_staffed(&args.scenario, path, answer.solution.staffed.clone())),
         args.workbook.iter().try_for_each(|path| sheets::write(path, scenario, &answer.solution, lang)),
         proof
             .and_then(|proof| args.report.iter().zip(proof).try_for_each(|(page, proof)| page::write(page, &answer, &proof, lang))),
@@ -256,11 +251,11 @@ fn refused(path: &Path, scenario: &Scenario, error: PlanError, lang: Lang) -> Fa
 }
 
 /// The scenario with the plan's agents, its policy inside: it may stand in another directory.
-pub fn write_staffed(from: &Path, to: &Path, mut staffed: WholeScenario) -> Result<(), Failure> {
-    if let Some(name) = staffed.base_mut().policy.take() {
+pub fn write_staffed(from: &Path, to: &Path, mut staffed: Scenario) -> Result<(), Failure> {
+    if let Some(name) = staffed.policy.take() {
         let beside = from.parent().unwrap_or(Path::new("")).join(name);
         let policy = std::fs::read_to_string(&beside).with_context(|| format!("{} cannot be read again", beside.display()))?;
-        staffed.base_mut().policy_text = Some(policy);
+        staffed.policy_text = Some(policy);
     }
     let text = staffed.to_toml().context("the scenario cannot be written as TOML")?;
     std::fs::write(to, text)

@@ -12,9 +12,8 @@ use anyhow::{Context, anyhow};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::path::Path;
-use tidegate_plan::internal::WholeOutcome;
+use tidegate_report::PlanPage;
 use tidegate_report::Reason;
-use tidegate_report::internal::plan_page;
 use tidegate_sim::floor::Setup;
 use tidegate_sim::run::{Figure, RunConfig, simulate};
 
@@ -31,22 +30,26 @@ struct Why {
 }
 
 /// Plays the staffed scenario.
-pub fn play(args: &Plan, answer: &Answer, setup: &Setup, crew: &Threads, lang: Lang) -> Result<WholeOutcome, Failure> {
-    let (solution, staffed) = (&answer.solution, answer.solution.whole_staffed().clone());
-    let replications = u64::from(staffed.base().replications.max(REPLICATIONS_MIN));
+pub fn play(args: &Plan, answer: &Answer, setup: &Setup, crew: &Threads, lang: Lang) -> Result<Outcome, Failure> {
+    let (solution, staffed) = (&answer.solution, answer.solution.staffed.clone());
+    let replications = u64::from(staffed.replications.max(REPLICATIONS_MIN));
     let seed = solution.plan.seed.wrapping_add(1);
-    let played = Setup::from_whole(staffed, &args.scenario.display().to_string(), "", setup.whole_policy().clone());
+    let played = Setup::with_policy(staffed, &args.scenario.display().to_string(), "", setup.policy().clone());
     let played = played.map_err(|error| Failure::Input(anyhow!("{error}")))?;
     crew.expects(lang.say("simulation for the report: ", "报告仿真：").into(), replications);
     let part = simulate(&played, &RunConfig { seed, replications, antithetic: false, precision: None, shard: (1, 1) }, crew);
     crew.done();
-    Ok(WholeOutcome::new(&played, answer.config_sha256.clone(), seed, false, part))
+    Ok(Outcome::new(&played, answer.config_sha256.clone(), seed, false, part))
 }
 
 /// Writes the page, with the run that [`play`] gave.
-pub fn write(page: &Path, answer: &Answer, proof: &WholeOutcome, lang: Lang) -> Result<(), Failure> {
+pub fn write(page: &Path, answer: &Answer, proof: &Outcome, lang: Lang) -> Result<(), Failure> {
     let reasons = answer.why.as_ref().map(|why| reasons(why, lang)).transpose()?.unwrap_or_default();
-    results::put(page, &plan_page(&answer.solution, &reasons, proof, results::language(lang)))
+    let solution = &answer.solution;
+    let language = results::language(lang);
+    let content =
+        PlanPage { staffed: &solution.staffed, plan: &solution.plan, solution: Some(solution), reasons: &reasons, proof, language };
+    results::put(page, &content.to_html())
 }
 
 /// The steps from the load to the plan's people, as a planner adds them up.

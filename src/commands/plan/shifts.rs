@@ -94,7 +94,7 @@ pub(super) fn returned(
     crew: &Threads,
     lang: Lang,
 ) -> Result<(Returned, Roster, Scenario), Failure> {
-    let scenario = setup.whole_scenario().base();
+    let scenario = setup.scenario();
     let input = |error: &dyn std::fmt::Display| Failure::Input(anyhow!("{error}"));
     let (roster, breaches, shifts) = match rostering {
         Some(rostering) => {
@@ -108,7 +108,7 @@ pub(super) fn returned(
         }
         None => {
             let roster = read_file(args, file, scenario, lang, read_roster)?;
-            let breaches = roster.breaches_with(scenario, options);
+            let breaches = roster.breaches(scenario, options);
             (roster, breaches, Vec::new())
         }
     };
@@ -140,8 +140,7 @@ pub fn files(
 ) -> Result<(), Failure> {
     let input = |error: &dyn std::fmt::Display| Failure::Input(anyhow!("{}: {error}", args.scenario.display()));
     if let (Some(path), Some(agents)) = (&args.need, agents) {
-        let whole = setup.whole_scenario().with_base(scenario.clone());
-        let planner = Planner::new(&whole, setup.whole_policy(), crew).with_seed(args.seed.unwrap_or(scenario.seed));
+        let planner = Planner::new(scenario, setup.policy(), crew).with_seed(args.seed.unwrap_or(scenario.seed));
         let need = planner.need(agents).map_err(|error| input(&error))?;
         crew.done();
         write(path, serde_json::to_string_pretty(&need).context("numbers and names are JSON")?.as_bytes())?;

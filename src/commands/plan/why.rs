@@ -61,7 +61,7 @@ impl Asked {
 
 /// Takes the plan apart.
 pub fn why(setup: &Setup, plan: &Planned, asked: Asked, seed: u64, crew: &dyn Crew) -> std::result::Result<Why, Failure> {
-    let scenario = setup.whole_scenario().base();
+    let scenario = setup.scenario();
     let Asked { words, group, span, order } = asked;
     let targets = scenario.plan.as_ref().map(|plan| plan.target.clone()).unwrap_or_default();
     let people: Staffing<f64> = paid(scenario, &plan.staffing());

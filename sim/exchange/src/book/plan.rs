@@ -131,6 +131,9 @@ pub fn contents<R: Read + Seek>(book: &mut Book<R>, name: &str, reading: &Readin
             cover: Cover::default(),
             begins: None,
         }),
+        peak_periods: Vec::new(),
+        campaigns: Vec::new(),
+        pauses: None,
         fairness: None,
     };
     let (people_sheet, mut people_rows) = (book.named(&[words::PEOPLE.0, words::PEOPLE.1]), 0);
@@ -257,6 +260,9 @@ impl Came {
                 repeat: None,
                 transfer: None,
                 callback: None,
+                turns: None,
+                reply_after: None,
+                email: false,
             });
         }
         demands

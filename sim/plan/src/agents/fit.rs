@@ -17,11 +17,11 @@ use tidegate_sim::calibrate::{
 };
 use tidegate_sim::floor::{Happened, Setup};
 use tidegate_sim::internal::{
-    Pauses, breaks_follow_queue, day_without_agents, handle_factor, logged_work, set_pauses, tally_within,
+    Pauses, breaks_follow_queue, day_without_agents, handle_factor, logged_work, tally_within,
 };
 use tidegate_sim::kernel::Streams;
 use tidegate_sim::run::Crew;
-use tidegate_sim::scenario::{Group, ROWS_MAX, Scenario, Shift, Span, Staffing, WholeScenario};
+use tidegate_sim::scenario::{Group, ROWS_MAX, Scenario, Shift, Span, Staffing};
 
 /// Of a long or large log, the latest days with about so many contacts give the pauses.
 const COUNTED_CONTACTS: usize = 200_000;
@@ -189,7 +189,7 @@ impl<'a> Fit<'a> {
 
     /// One replication, as a log would show it.
     fn play(&self, setup: &Setup, seed: u64, number: u64) -> Day {
-        let demands = &setup.whole_scenario().base().demand;
+        let demands = &setup.scenario().demand;
         let class_of = |demand: usize| demands.iter().position(|other| other.queue == demands[demand].queue).unwrap_or(demand);
         let classes: Vec<ClassId> = (0..demands.len()).map(|demand| ClassId(class_of(demand) as u16)).collect();
         let mut contacts: BTreeMap<u64, Observed> = BTreeMap::new();
@@ -269,7 +269,7 @@ impl<'a> Fit<'a> {
     ) -> Result<Setup, BacktestError> {
         let mut scenario = match self.pauses {
             Some(_) => self.with_shifts(day)?,
-            None => self.log.recorded_day(day, &self.calibration, &self.policy_text, &self.streams)?,
+            None => self.log.Day::new(day, &self.calibration, &self.policy_text, &self.streams)?,
         };
         scenario.within = span(within_s);
         change(&mut scenario);
@@ -299,9 +299,8 @@ impl<'a> Fit<'a> {
             }
         }
         let name = scenario.name.clone();
-        let mut scenario = WholeScenario::from(scenario);
-        set_pauses(&mut scenario, pauses);
-        Ok(Setup::from_whole(scenario, &name, "", policy)?)
+        scenario.pauses = pauses;
+        Ok(Setup::with_policy(scenario, &name, "", policy)?)
     }
 }
 

@@ -51,7 +51,7 @@ pub(super) struct Load {
 
 impl<'a> Case<'a> {
     pub(super) fn new(question: &'a Question<'a>) -> Result<Self, ApartError> {
-        let whole = question.setup.whole_scenario().base();
+        let whole = question.setup.scenario();
         let length = whole.length.ms();
         let counted = Window { from: whole.warm_up.ms(), until: length - whole.cool_down.ms() };
         let asked = question.span.map(|(from, until)| Window { from: from.ms(), until: until.ms().min(length) });
@@ -213,7 +213,7 @@ impl<'a> Case<'a> {
     }
 
     fn ready(&self, scenario: Scenario) -> Result<Setup, ApartError> {
-        self.question.setup.with_base(scenario).map_err(|error| ApartError::Setup(error.to_string()))
+        self.question.setup.with_scenario(scenario).map_err(|error| ApartError::Setup(error.to_string()))
     }
 
     /// The people's shape: the plan's; a desk's by its work and a reserve for its chance.
@@ -273,7 +273,7 @@ impl<'a> Case<'a> {
 
     /// The mean number of turns in a demand's conversations.
     fn turns(&self, d: usize) -> f64 {
-        self.question.setup.whole_scenario().turns(&self.scenarios[0].demand[d].name).map_or(1.0, |turns| turns.mean())
+        self.scenarios[0].demand[d].mean_turns()
     }
 }
 

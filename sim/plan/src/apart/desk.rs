@@ -18,13 +18,13 @@ pub(super) struct Desk {
 impl Desk {
     /// Everything in one.
     pub(super) fn whole(setup: &Setup) -> Self {
-        let scenario = setup.whole_scenario().base();
+        let scenario = setup.scenario();
         Self { demands: vec![true; scenario.demand.len()], groups: vec![true; scenario.group.len()] }
     }
 
     /// The desks of a scenario, each demand in one of them; those that nobody staffs, or nobody comes to, are left out.
     pub(super) fn apart(setup: &Setup) -> Vec<Self> {
-        let scenario = setup.whole_scenario().base();
+        let scenario = setup.scenario();
         let mut desk_of: Vec<usize> = (0..scenario.demand.len()).collect();
         for (from, demand) in scenario.demand.iter().enumerate() {
             let to = demand.transfer.as_ref().filter(|transfer| transfer.share > 0.0);
@@ -46,10 +46,10 @@ impl Desk {
 
 /// The groups that can take a demand at the earliest step at which anybody can.
 fn own_groups(setup: &Setup, demand: &Demand) -> Vec<bool> {
-    let groups = &setup.whole_scenario().base().group;
-    let queue = setup.whole_policy().base().queues.iter().find(|queue| queue.name == demand.queue_name());
+    let groups = &setup.scenario().group;
+    let queue = setup.policy().base().queues.iter().find(|queue| queue.name == demand.queue_name());
     let Some(queue) = queue else { return vec![false; groups.len()] };
-    let routing = setup.whole_policy().routing(&queue.name);
+    let routing = setup.policy().routing(&queue.name);
     let at = |step: usize| groups.iter().map(|group| can_serve(group, demand, queue, routing, step)).collect::<Vec<bool>>();
     (0..queue.steps.len()).map(at).find(|own| own.contains(&true)).unwrap_or_else(|| vec![false; groups.len()])
 }

@@ -120,7 +120,7 @@ pub const REPLICATIONS_MIN: u64 = 16;
 /// Replications that know a requirement to about a tenth of an agent: some 200,000 contacts in the span, unless the rest of the
 /// scenario would be a million.
 pub fn replications(setup: &Setup, span: Option<(Span, Span)>) -> u64 {
-    let scenario = setup.whole_scenario().base();
+    let scenario = setup.scenario();
     let whole = Window { from: 0.0, until: scenario.length.ms() };
     let window = span.map_or(whole, |(from, until)| Window { from: from.ms(), until: until.ms() });
     let contacts = |window| scenario.demand.iter().map(|demand| Coming::new(scenario, demand).within(window)).sum::<f64>().max(1.0);
@@ -190,7 +190,7 @@ pub fn take_apart(question: &Question<'_>, crew: &dyn Crew) -> Result<Apart, Apa
 /// [`ApartError`].
 pub fn take_each_apart(question: &Question<'_>, crew: &dyn Crew) -> Result<Vec<Apart>, ApartError> {
     let taken = Taken::new(question, crew)?;
-    let groups = 0..question.setup.whole_scenario().base().group.len();
+    let groups = 0..question.setup.scenario().group.len();
     std::iter::once(None).chain(groups.map(Some)).map(|group| taken.of(group)).collect()
 }
 

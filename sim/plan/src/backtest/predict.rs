@@ -41,7 +41,7 @@ pub(crate) fn predict(
     if crew.stopped() {
         return Err(BacktestError::Cancelled);
     }
-    let scenario = setup.whole_scenario().base();
+    let scenario = setup.scenario();
     let mut simulated = ByHour::new();
     for (at, sums) in part.series().intervals.iter().enumerate().filter(|(_, sums)| sums.served_within.y > 0) {
         let offered = sums.served_within.y as f64;

@@ -78,7 +78,7 @@ pub fn evaluate(planner: &Planner<'_>, shifts: &[Assignment]) -> Result<Scored, 
 /// # Errors
 /// [`RosterError`].
 pub fn evaluate_by_demand(planner: &Planner<'_>, shifts: &[Assignment]) -> Result<(Scored, Part), RosterError> {
-    let scenario = planner.scenario.base();
+    let scenario = planner.scenario;
     let planner = Planner { replications: evaluation_replications(scenario), ..*planner };
     let looked = look_at(&planner, &Options::default(), evaluated_scenario(scenario, shifts), 1, 1)?;
     let part = looked.part.clone();

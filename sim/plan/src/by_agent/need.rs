@@ -268,7 +268,7 @@ fn intervals(goal: &Goal, grids: usize, formula: &[f64]) -> Range<usize> {
 
 /// The groups that may get a demand's contacts well within its threshold, or else at all.
 fn able(trial: &Trial<'_>, demand: &Demand) -> Vec<usize> {
-    let (scenario, policy) = (trial.planner.scenario.base(), trial.planner.policy);
+    let (scenario, policy) = (trial.planner.scenario, trial.planner.policy);
     let mut soon = BTreeSet::new();
     if let Some(queue) = queues(demand, policy).next() {
         let mut waited_ms = 0.0;

@@ -142,7 +142,7 @@ impl Outcome {
             groups: row.groups.iter().map(|g| scenario.group[*g].name.clone()).collect(),
             agents: intervals.clone().map(|at| row.rostered(at, needs)).collect(),
         });
-        let staffed = planner.scenario.with_base(roster_of(&at_work).on(scenario));
+        let staffed = roster_of(&at_work).on(scenario);
         let mut solution = Solution::new(scenario, plan.sealed(), staffed, checks, period.options);
         solution.shifts = Some(Repaired { cover, scored, rounds: self.rounds, need, roster: roster_of(&shifts) });
         solution.breaches = broken.iter().map(|violation| violation.sentence(scenario)).collect();

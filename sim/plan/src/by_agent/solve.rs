@@ -54,8 +54,8 @@ struct Rounds<'a> {
 /// # Errors
 /// [`SolveError`]. Shifts that miss the targets are a solution that does not hold, with its gaps.
 pub fn solve_by_agent(planner: &Planner<'_>, options: &Options, rostering: &Rostering) -> Result<Rostered, SolveError> {
-    let whole = planner.scenario.with_base(options.apply(planner.scenario.base())?);
-    let (planner, scenario) = (Planner { scenario: &whole, ..*planner }, whole.base());
+    let scenario = &options.apply(planner.scenario)?;
+    let planner = Planner { scenario, ..*planner };
     if scenario.plan.as_ref().is_none_or(|plan| plan.target.is_empty()) {
         return Err(PlanError::NoTarget.into());
     }

@@ -14,7 +14,6 @@ mod need;
 mod roster;
 mod rules;
 
-pub use crate::compat::need;
 pub use calendar::calendar;
 pub use need::{Gain, Need, NeedError, SkillSet};
 pub use roster::{

@@ -93,7 +93,7 @@ impl Planner<'_> {
     /// # Errors
     /// [`NeedError`].
     pub fn need(&self, staff: &Staffing<u32>) -> Result<Need, NeedError> {
-        let scenario = self.scenario.base();
+        let scenario = self.scenario;
         let begins = begins(scenario)?;
         let plan = scenario.plan.as_ref().ok_or(NoMoment)?;
         let runs =
@@ -151,7 +151,7 @@ impl Runs<'_> {
     /// The series of each replication, in order.
     fn play(&self, staff: &Staffing<u32>) -> Result<Vec<Vec<IntervalOutcome>>, NeedError> {
         let Planner { scenario, crew, seed, replications, .. } = *self.planner;
-        let setup = self.planner.setup(staff.on(scenario.base())).map_err(NeedError::Setup)?;
+        let setup = self.planner.setup(staff.on(scenario)).map_err(NeedError::Setup)?;
         let numbers: Vec<u64> = (0..replications.max(2)).collect();
         let rows = Mutex::new(BTreeMap::new());
         let one = |_: &mut Part, number: u64| {

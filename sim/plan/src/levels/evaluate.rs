@@ -106,11 +106,11 @@ fn sample(scenario: &mut Scenario) {
 fn by_seat(levels: &Levels, setup: &Setup) -> AgentLevels {
     let mut seats = AgentLevels { weight: levels.weight, queues: BTreeMap::new() };
     let shifts =
-        setup.whole_scenario().base().group.iter().flat_map(|group| {
+        setup.scenario().group.iter().flat_map(|group| {
             std::iter::repeat_n(&group.name, group.staffing.shift.iter().map(|shift| shift.agents as usize).sum())
         });
     for (seat, agent) in (1..).zip(shifts) {
-        for queue in &setup.whole_policy().base().queues {
+        for queue in &setup.policy().base().queues {
             let level = levels.of(&queue.name, agent);
             if level != 0 {
                 seats.queues.entry(queue.name.clone()).or_default().insert(LevelledAgent { seat, removals: 0 }, level);
@@ -245,10 +245,10 @@ impl<'a> Simulator<'a> {
 }
 
 fn play_day(setup: &Setup, levels: &Levels, seed: u64, replications: u64) -> Result<Totals, BacktestError> {
-    let mut policy = setup.whole_policy().clone();
+    let mut policy = setup.policy().clone();
     set_agent_levels(&mut policy, by_seat(levels, setup));
-    let scenario = setup.whole_scenario().base();
-    let setup = Setup::from_whole(setup.whole_scenario().clone(), &scenario.name, "", policy)?;
+    let scenario = setup.scenario();
+    let setup = Setup::with_policy(setup.scenario().clone(), &scenario.name, "", policy)?;
     let mut totals = Totals::default();
     for number in 0..replications {
         let played = setup.replicate(seed, number, false, &mut setup.tallies());

@@ -1,19 +1,17 @@
 //! Who works when: people with their duties, whoever made them, and what the floor makes of them.
 //!
 //! A [`Roster`] comes from [`Cover::roster`](crate::shifts::Cover::roster) or from a file of another tool ([`crate::exchange`]). It becomes the
-//! scenario's own shifts ([`Roster::on`]), is played like any other scenario ([`score`]), and when what is missed is covered again, that is
-//! [`repair`]. Moments are seconds after the scenario's start. It knows no file format.
+//! scenario's own shifts ([`Roster::on`]), is played like any other scenario ([`Planner::score`](crate::Planner::score)), and when what is missed is covered again, that is
+//! [`repair()`]. Moments are seconds after the scenario's start. It knows no file format.
 
 pub(crate) mod contract;
 pub(crate) mod play;
 mod repair;
 pub(crate) mod rules;
 
-pub use crate::compat::{RosterStage as Stage, repair, score, score_with};
 pub use contract::{Availability, CONTRACT_COLUMNS, Contract, ContractFaults, read_contracts};
 pub use play::{Checks, RosterError, Scored};
-pub(crate) use repair::repair_with;
-pub use repair::{ROUNDS_MAX, Repaired};
+pub use repair::{ROUNDS_MAX, Repaired, repair};
 
 use crate::shifts::{clock, named};
 use crate::solve::Options;
@@ -123,13 +121,8 @@ impl Roster {
         hours
     }
 
-    /// Where it breaks the scenario's rules for people, in words.
-    pub fn breaches(&self, scenario: &Scenario) -> Vec<String> {
-        self.breaches_with(scenario, &Options::default())
-    }
-
-    /// As [`Self::breaches`], with the terms of the options' people.
-    pub fn breaches_with(&self, scenario: &Scenario, options: &Options) -> Vec<String> {
+    /// Where it breaks the scenario's rules for people, or the terms of the options' people, in words.
+    pub fn breaches(&self, scenario: &Scenario, options: &Options) -> Vec<String> {
         let Some(plan) = &scenario.plan else { return Vec::new() };
         let (rules, rest) = (Rules::new(scenario, options), plan.people.rest.whole_ms() / 60_000);
         let mut found = Vec::new();

@@ -108,7 +108,7 @@ impl Looked {
 
 /// Plays up to `times` as many replications as the first look has. The n-th roster that is judged for one answer may err with α / (n (n + 1)).
 pub(super) fn look(planner: &Planner<'_>, options: &Options, roster: &Roster, times: u64, nth: u32) -> Result<Looked, RosterError> {
-    look_at(planner, options, roster.on(planner.scenario.base()), times, nth)
+    look_at(planner, options, roster.on(planner.scenario), times, nth)
 }
 
 /// As [`look`], for the scenario with its shifts.
@@ -119,7 +119,7 @@ pub(crate) fn look_at(
     times: u64,
     nth: u32,
 ) -> Result<Looked, RosterError> {
-    let scenario = planner.scenario.base();
+    let scenario = planner.scenario;
     let plan = scenario.plan.as_ref().ok_or(RosterError::NoPlan)?;
     let setup = planner.setup(staffed).map_err(RosterError::Setup)?.by_demand();
     let levers = Levers::new(scenario, plan);

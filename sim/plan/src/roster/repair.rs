@@ -6,7 +6,7 @@
 
 use super::Roster;
 use super::play::{Checks, LOOKS_TIMES, Looked, RosterError, Scored, look};
-use crate::shifts::{Cover, Why, cover_with};
+use crate::shifts::{Cover, Why, cover};
 use crate::solve::Options;
 use crate::{Planner, Staffing};
 use serde::Serialize;
@@ -33,11 +33,10 @@ pub struct Repaired {
 }
 
 /// Covers a requirement with shifts, plays them, and raises what is missed until the targets hold or rounds are used up.
-pub(crate) fn repair_with(
-    planner: &Planner<'_>,
-    need: &Staffing<f64>,
-    options: &Options,
-) -> Result<(Repaired, Checks), RosterError> {
+///
+/// # Errors
+/// [`RosterError`].
+pub fn repair(planner: &Planner<'_>, need: &Staffing<f64>, options: &Options) -> Result<(Repaired, Checks), RosterError> {
     let task = Task { required: need, options };
     // Customers of its own for each round: those of a search have chosen what it found.
     let fresh = |round: usize| Planner {
@@ -100,7 +99,7 @@ type Covered = (Staffing<f64>, Cover, Roster);
 impl Task<'_> {
     fn cover(self, planner: &Planner<'_>, need: Staffing<f64>) -> Result<Covered, RosterError> {
         let (cover, roster) =
-            cover_with(planner.scenario.base(), planner.policy, &need, self.required, self.options).map_err(RosterError::Shifts)?;
+            cover(planner.scenario, planner.policy, &need, self.required, self.options).map_err(RosterError::Shifts)?;
         Ok((need, cover, roster))
     }
 

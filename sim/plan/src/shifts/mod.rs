@@ -19,8 +19,6 @@ pub(crate) use kinds::{divisor, every, kinds, minutes, open, repeats};
 pub use why::{Gap, Why};
 pub(crate) use why::{clock, gap_words, no_further_shift};
 
-pub use crate::compat::cover;
-
 use crate::Staffing;
 use crate::roster::rules::{Rules, Stint};
 use crate::roster::{Away, Contract, Duty, Person, Roster};
@@ -138,8 +136,12 @@ pub(crate) fn check(scenario: &Scenario, options: &Options) -> Result<(), Shifts
     Slots::new(scenario, options, plan.interval(scenario)).map(drop)
 }
 
-/// A cover of `need`, and who works it. What `need` has above `required` is not counted in the gaps.
-pub(crate) fn cover_with(
+/// The cheapest cover of `need` (agents at work, by group and interval), and who works it. What `need` has above `required` is not
+/// counted in the gaps.
+///
+/// # Errors
+/// [`ShiftsError`]; a requirement that cannot be covered is answered with gaps.
+pub fn cover(
     scenario: &Scenario,
     policy: &WholePolicy,
     need: &Staffing<f64>,

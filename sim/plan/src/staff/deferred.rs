@@ -6,11 +6,10 @@
 
 use super::input::INTERVALS_MAX;
 use super::search::{Found, overall, play, ratio};
-use super::workload::{Row, Workload};
+use super::workload::{Row, Turns, Workload};
 use super::{Deferred, Options, Requirement, SIMULATED_CONTACTS_MAX, Simulation, StaffError};
 use crate::opening::STEP_S;
 use tidegate_sim::run::Crew;
-use tidegate_sim::scenario::{Spread, Turns};
 
 /// The longest interval of the result.
 const INTERVAL_MAX_S: i64 = 1_800;
@@ -115,12 +114,12 @@ fn levelled(queue: &[Row], wait: usize) -> Vec<f64> {
 /// falls after the end of the period at its start.
 fn with_replies(busy: Vec<f64>, turns: Option<&Turns>, interval_s: u32) -> Vec<f64> {
     let Some(turns) = turns else { return busy };
-    let stays = libm::exp(-1e3 * f64::from(interval_s) / turns.reply_after().map_or(0.0, Spread::mean_ms));
+    let stays = libm::exp(-1e3 * f64::from(interval_s) / turns.reply_after.mean_ms());
     let step = |level: f64, answered: &f64| stays * level + (1.0 - stays) * answered;
-    let mut turn: Vec<f64> = busy.iter().map(|busy| busy / turns.mean()).collect();
+    let mut turn: Vec<f64> = busy.iter().map(|busy| busy / turns.mean).collect();
     let mut all = turn.clone();
-    for before in 1..turns.mean().ceil() as u32 {
-        let share = (turns.mean() - f64::from(before)).min(1.0);
+    for before in 1..turns.mean.ceil() as u32 {
+        let share = (turns.mean - f64::from(before)).min(1.0);
         // The level that the period both begins and ends with.
         let mut level = turn.iter().fold(0.0, step) / (1.0 - libm::pow(stays, turn.len() as f64));
         for (turn, all) in turn.iter_mut().zip(&mut all) {
@@ -135,7 +134,7 @@ fn with_replies(busy: Vec<f64>, turns: Option<&Turns>, interval_s: u32) -> Vec<f
 pub(super) fn run(workload: &Workload, options: &Options, crew: &dyn Crew) -> Result<Found, StaffError> {
     // Each turn is simulated as a contact is, and the warm-up at most doubles them.
     let turns = workload.turns.as_ref();
-    let contacts = workload.rows.iter().map(|row| row.offered).sum::<f64>() * turns.map_or(1.0, |turns| 2.0 * turns.mean());
+    let contacts = workload.rows.iter().map(|row| row.offered).sum::<f64>() * turns.map_or(1.0, |turns| 2.0 * turns.mean);
     let replications = options.replications.map_or((BUDGET / contacts).clamp(REPLICATIONS.0, REPLICATIONS.1) as u64, u64::from);
     if contacts * replications as f64 * 8.0 > SIMULATED_CONTACTS_MAX {
         return Err(StaffError::TooManyContacts { contacts, replications });

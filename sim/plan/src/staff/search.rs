@@ -11,9 +11,8 @@ use super::{Options, Requirement, SIMULATED_CONTACTS_MAX, Simulation, StaffError
 use std::collections::BTreeMap;
 use tidegate_sim::erlang::{AGENTS_MAX, ErlangError};
 use tidegate_sim::floor::Setup;
-use tidegate_sim::internal::set_pauses;
 use tidegate_sim::run::{Crew, IntervalSums, PairSums, RunConfig, simulate};
-use tidegate_sim::scenario::{Staffing, WholeScenario};
+use tidegate_sim::scenario::Staffing;
 
 /// The contacts that a search simulates by default: two or three seconds on one core.
 const BUDGET: f64 = 5e6;
@@ -210,11 +209,14 @@ pub(super) fn play(
         let mut scenario = block.scenario.clone();
         let by_interval = Some(with_lead(&agents[block.rows.clone()], block.lead));
         scenario.group[0].staffing = Staffing { by_interval, grid: Some(scenario.grid), ..Staffing::default() };
-        let mut scenario = WholeScenario::from(scenario);
-        scenario.set_turns(CONTACTS, workload.turns.clone());
-        let pauses = workload.agents.as_ref().and_then(|agents| agents.pauses.clone()).map(|pauses| pauses.within(scenario.base()));
-        set_pauses(&mut scenario, pauses);
-        let setup = Setup::from_whole(scenario, "staffing", "", workload.policy.clone())?;
+        if let Some(turns) = &workload.turns {
+            let demand = &mut scenario.demand[0];
+            demand.turns = Some(turns.mean);
+            demand.reply_after = Some(turns.reply_after.clone());
+            demand.email = true;
+        }
+        scenario.pauses = workload.agents.as_ref().and_then(|agents| agents.pauses.clone()).map(|pauses| pauses.within(&scenario));
+        let setup = Setup::with_policy(scenario, "staffing", "", workload.policy.clone())?;
         // Every round and block has customers of its own, and none that `simulate` uses with a small seed.
         let seed = seed ^ (((round + 1) << 32) + block.rows.start as u64).wrapping_mul(0xD1B5_4A32_D192_ED03);
         let part = simulate(&setup, &RunConfig { seed, replications, antithetic: false, precision: None, shard: (1, 1) }, crew);

@@ -16,7 +16,7 @@ use tidegate_sim::calibrate::scenario::planned_day;
 use tidegate_sim::calibrate::{Calibration, DayNumber};
 use tidegate_sim::floor::SetupError;
 use tidegate_sim::forecast::ahead::busyness;
-use tidegate_sim::scenario::{Channel, Profile, Scenario, Span, Spread, Staffing, Turns, WholeScenario};
+use tidegate_sim::scenario::{Channel, Profile, Scenario, Span, Spread, Staffing, parse};
 
 const DAY_S: i64 = 86_400;
 const CV_MAX: f64 = 3.0;
@@ -78,6 +78,15 @@ pub(super) struct Block {
     pub scenario: Scenario,
     /// The scenario begins with so many of the block's last intervals, as a warm-up.
     pub lead: usize,
+}
+
+/// E-mail conversations of several turns.
+#[derive(Clone, Debug)]
+pub(super) struct Turns {
+    /// Above 1.
+    pub mean: f64,
+    /// From an answer to the customer's next message.
+    pub reply_after: Spread,
 }
 
 pub(super) struct Workload {
@@ -221,7 +230,7 @@ impl Workload {
     fn with_turns(mut self, deferred: &Deferred) -> Self {
         let Some(turns) = deferred.turns.filter(|turns| *turns > 1.0) else { return self };
         let reply_after = Spread::exponential_seconds(deferred.reply_after_s.unwrap_or(REPLY_AFTER_S).max(1.0));
-        self.turns = Some(Turns::new(turns, reply_after).with_email(true));
+        self.turns = Some(Turns { mean: turns, reply_after });
         let wait = deferred.assignee_wait_s.map(|seconds| Millis((seconds * 1e3) as u64));
         self.policy.set_async_queue(CONTACTS, Some(AsyncQueue::default().with_assignee_wait(wait)));
         self.rows.iter_mut().for_each(|row| row.aht_s *= turns);
@@ -230,7 +239,7 @@ impl Workload {
     }
 
     fn of_rows(rows: Vec<Row>, options: &Options) -> Result<Self, StaffError> {
-        let mut template = WholeScenario::parse("staffing", ONE_QUEUE).map_err(SetupError::Scenario)?.base().clone();
+        let mut template = parse("staffing", ONE_QUEUE).map_err(SetupError::Scenario)?;
         let slow_down = options.factors().unwrap_or_else(|| vec![1.0]);
         apply(&mut template, options, &slow_down);
         let block = |range: Range<usize>| {
@@ -386,7 +395,7 @@ impl<'a> FittedPool<'a> {
 
 /// Lets agents take as many contacts at once as there are factors.
 pub(crate) fn set_concurrency(scenario: &mut Scenario, slow_down: &[f64]) {
-    let channel = (slow_down.len() > 1).then(|| Channel { name: "chat".to_owned(), slow_down: slow_down.to_vec() });
+    let channel = (slow_down.len() > 1).then(|| Channel::new("chat", slow_down.to_vec()));
     scenario.demand.iter_mut().for_each(|demand| demand.channel = channel.as_ref().map(|channel| channel.name.clone()));
     scenario.group.iter_mut().for_each(|group| group.units = slow_down.len() as u16);
     scenario.channel = channel.into_iter().collect();

@@ -5,7 +5,7 @@
 
 use super::knobs::with_base;
 use super::levers::{Lever, serves};
-use super::{Tuning, WholeTuned};
+use super::{Tuned, Tuning};
 use crate::compare::play;
 use microlp::{ComparisonOp, OptimizationDirection, Problem};
 use serde::Serialize;
@@ -45,7 +45,7 @@ pub(super) struct Fluid {
 }
 
 /// The bound of the tuned scenario; none if it has no contacts for people.
-pub fn fluid_bound(tuned: &WholeTuned) -> Option<FluidBound> {
+pub fn fluid_bound(tuned: &Tuned) -> Option<FluidBound> {
     tuned.bound
 }
 
@@ -54,12 +54,12 @@ impl Fluid {
     pub(super) fn of(setup: &Setup, tuning: &Tuning, crew: &dyn Crew) -> Option<Self> {
         let part = play(setup, tuning.seed, &Vec::from_iter(0..tuning.replications), crew);
         let counted_ms = part.rows().iter().map(|row| row.counted_ms).sum::<u64>() as f64;
-        let scenario = setup.whole_scenario().base();
+        let scenario = setup.scenario();
         let offered = |demand: usize| part.rows().iter().map(|row| row.demands[demand].counts.offered).sum::<u64>() as f64;
         let staffed_ms = |group: usize| part.rows().iter().map(|row| row.groups[group].staffed_ms).sum::<u64>() as f64;
         let mut pairs = Vec::new();
         for (demand, work) in scenario.demand.iter().enumerate() {
-            let queues = &setup.whole_policy().base().queues;
+            let queues = &setup.policy().base().queues;
             let queue = queues.iter().position(|queue| queue.name == work.queue_name())?;
             for (group, of) in scenario.group.iter().enumerate().filter(|(_, of)| serves(&queues[queue], &of.skills)) {
                 let handle_ms = work.handle.mean_ms() * of.handle_factor.get(&work.name).copied().unwrap_or(1.0);

@@ -69,7 +69,7 @@ fn has_late(queue: &Queue) -> bool {
 }
 
 /// The knobs of a policy that can matter in a scenario.
-pub(crate) fn knobs(whole: &WholePolicy, scenario: &Scenario) -> Vec<Knob> {
+pub fn knobs(whole: &WholePolicy, scenario: &Scenario) -> Vec<Knob> {
     let (policy, mut knobs) = (whole.base(), Vec::new());
     // A random choice of agent is a decision about fairness, and stays.
     if !whole.is_random() && (scenario.group.len() > 1 || scenario.group.iter().any(|group| group.units > 1)) {
@@ -174,7 +174,7 @@ const ORDERS_MAX: usize = 3;
 
 /// What anybody would try first, each with its name: first come first served with each way to choose an agent, and strict
 /// orders of the queues (each queue first, where there are more than three). Classes are equal, steps as they are.
-pub(crate) fn simple(policy: &WholePolicy) -> Vec<(String, WholePolicy)> {
+pub fn simple(policy: &WholePolicy) -> Vec<(String, WholePolicy)> {
     let mut plain = policy.base().clone();
     for class in &mut plain.classes {
         (class.head_start, class.slope_q16) = (Millis(0), ONE_Q16);

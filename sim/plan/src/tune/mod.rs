@@ -1,9 +1,9 @@
 //! Tuning: the numbers of a policy, searched so that the floor does better by goals with weights.
 //!
-//! [`tune_whole`] goes in three steps, each with customers that the one before has not seen: a pattern search over the [`Knob`]s
+//! [`tune`] goes in three steps, each with customers that the one before has not seen: a pattern search over the [`Knob`]s
 //! and preferences, under common random numbers and also from the fluid model's prices; the best of the simple policies ([`simple`]: first come first served, and strict orders of the
 //! queues); and the finalists against that one and the given one, selected by Kim and Nelson's procedure. A search finds what
-//! was lucky with its customers; only the last step says what a policy is worth. [`rewrite_whole`] puts the outcome into the given
+//! was lucky with its customers; only the last step says what a policy is worth. [`rewrite`] puts the outcome into the given
 //! file, whose names and comments stay, for the live router to load.
 //!
 //! What is tuned is what a policy file says. An agent's cost stands in the roster and stays as it is. Nothing here knows files.
@@ -14,10 +14,9 @@ mod levers;
 mod search;
 mod text;
 
-pub use crate::compat::{Tuned, knobs, rewrite, simple, tune};
-pub use knobs::Knob;
+pub use knobs::{Knob, knobs, simple};
 pub(crate) use text::span;
-pub use text::{Change, RewriteError, changes, rewrite_whole};
+pub use text::{Change, RewriteError, changes, rewrite};
 
 use crate::compare::{CompareError, Comparison, Contender, Question, compare};
 use crate::merit::Objective;
@@ -26,7 +25,7 @@ use thiserror::Error;
 use tidegate_core::policy::WholePolicy;
 use tidegate_sim::floor::{Setup, SetupError};
 use tidegate_sim::run::Crew;
-use tidegate_sim::scenario::WholeScenario;
+use tidegate_sim::scenario::Scenario;
 
 /// How a policy is tuned.
 #[derive(Clone, Debug, PartialEq)]
@@ -60,36 +59,18 @@ pub enum TuneError {
     Compare(#[from] CompareError),
 }
 
-/// The result of [`tune_whole`].
+/// The result of [`tune`].
 #[derive(Clone, Debug)]
-pub struct WholeTuned {
-    pub(crate) policy: WholePolicy,
-    pub(crate) looks: usize,
-    pub(crate) simple: Comparison,
-    pub(crate) finals: Comparison,
-    pub(crate) bound: Option<fluid::FluidBound>,
-}
-
-impl WholeTuned {
+pub struct Tuned {
     /// The policy that won; the given one where nothing significantly better was found.
-    pub const fn policy(&self) -> &WholePolicy {
-        &self.policy
-    }
-
+    pub policy: WholePolicy,
     /// How many policies the search evaluated.
-    pub const fn looks(&self) -> usize {
-        self.looks
-    }
-
+    pub looks: usize,
     /// The simple policies, compared with each other.
-    pub const fn simple(&self) -> &Comparison {
-        &self.simple
-    }
-
+    pub simple: Comparison,
     /// The best of them, the given one and the tuned one, compared on traffic that the search has not seen.
-    pub const fn finals(&self) -> &Comparison {
-        &self.finals
-    }
+    pub finals: Comparison,
+    pub(crate) bound: Option<fluid::FluidBound>,
 }
 
 /// What the given policy is called in the finals.
@@ -101,18 +82,13 @@ pub const TUNED: &str = "tuned";
 ///
 /// # Errors
 /// [`TuneError`].
-pub fn tune_whole(
-    scenario: &WholeScenario,
-    policy: &WholePolicy,
-    tuning: &Tuning,
-    crew: &dyn Crew,
-) -> Result<WholeTuned, TuneError> {
-    let knobs = levers::levers(policy, scenario.base());
+pub fn tune(scenario: &Scenario, policy: &WholePolicy, tuning: &Tuning, crew: &dyn Crew) -> Result<Tuned, TuneError> {
+    let knobs = levers::levers(policy, scenario);
     if knobs.is_empty() {
         return Err(TuneError::NoKnobs);
     }
     let contender = |name: &str, policy: &WholePolicy| {
-        let setup = Setup::from_whole(scenario.clone(), "the scenario", "", policy.clone())?;
+        let setup = Setup::with_policy(scenario.clone(), "the scenario", "", policy.clone())?;
         let config_sha256 = String::new();
         Ok::<Contender, SetupError>(Contender { name: name.to_owned(), setup, config_sha256 })
     };
@@ -134,9 +110,7 @@ pub fn tune_whole(
     let bound = fluid.as_ref().and_then(fluid::Fluid::bound);
     // From each, the best first, because a search that only goes uphill ends on the nearest hill.
     let mut starts = vec![best.1.clone(), policy.clone()];
-    starts.extend(
-        fluid.iter().flat_map(|fluid| [policy, &plain[0].1].map(|from| fluid.starts(from, scenario.base(), &knobs))).flatten(),
-    );
+    starts.extend(fluid.iter().flat_map(|fluid| [policy, &plain[0].1].map(|from| fluid.starts(from, scenario, &knobs))).flatten());
     let mut starts: Vec<_> = starts.into_iter().filter_map(|start| Some((played.score(&start)?, start))).collect();
     starts.sort_by(|a, b| b.0.total_cmp(&a.0));
     let tuned = starts
@@ -154,7 +128,7 @@ pub fn tune_whole(
     }
     if finalists.len() == 1 {
         // The search came back to where it began: the simple policy is the given one and the best.
-        return Ok(WholeTuned { policy: policy.clone(), looks: played.looks(), finals: simple.clone(), simple, bound });
+        return Ok(Tuned { policy: policy.clone(), looks: played.looks(), finals: simple.clone(), simple, bound });
     }
     let contenders: Vec<Contender> = finalists.iter().map(|(name, policy)| contender(name, policy)).collect::<Result<_, _>>()?;
     let finals = compare(&contenders, &question(tuning.seed.wrapping_add(2)), crew)?;
@@ -165,5 +139,5 @@ pub fn tune_whole(
     let given = selection.places.iter().find(|place| named(&place.name) == Some(policy));
     let stays = given.is_some_and(|given| given.left || libm::fabs(given.figure - best.figure) < selection.indifference);
     let winner = named(&best.name).filter(|_| !stays).unwrap_or(policy).clone();
-    Ok(WholeTuned { policy: winner, looks: played.looks(), simple, finals, bound })
+    Ok(Tuned { policy: winner, looks: played.looks(), simple, finals, bound })
 }

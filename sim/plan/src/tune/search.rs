@@ -16,21 +16,21 @@ use std::collections::BTreeMap;
 use tidegate_core::policy::WholePolicy;
 use tidegate_sim::floor::Setup;
 use tidegate_sim::run::Crew;
-use tidegate_sim::scenario::WholeScenario;
+use tidegate_sim::scenario::Scenario;
 
 /// Rungs of the first stride.
 const STRIDE: usize = 4;
 
 /// What has been played, by policy.
 pub(super) struct Played<'a> {
-    scenario: &'a WholeScenario,
+    scenario: &'a Scenario,
     tuning: &'a Tuning,
     crew: &'a dyn Crew,
     scores: BTreeMap<Vec<u8>, Option<f64>>,
 }
 
 impl<'a> Played<'a> {
-    pub(super) fn new(scenario: &'a WholeScenario, tuning: &'a Tuning, crew: &'a dyn Crew) -> Self {
+    pub(super) fn new(scenario: &'a Scenario, tuning: &'a Tuning, crew: &'a dyn Crew) -> Self {
         Self { scenario, tuning, crew, scores: BTreeMap::new() }
     }
 
@@ -53,10 +53,10 @@ impl<'a> Played<'a> {
     }
 
     fn play(&self, policy: &WholePolicy) -> Option<f64> {
-        let setup = Setup::from_whole(self.scenario.clone(), "the scenario", "", policy.clone()).ok()?;
+        let setup = Setup::with_policy(self.scenario.clone(), "the scenario", "", policy.clone()).ok()?;
         let numbers: Vec<u64> = (0..self.tuning.replications).collect();
         let part = play(&setup, self.tuning.seed, &numbers, self.crew);
-        Some(self.tuning.by.judge(part.rows(), &Prices::of(self.scenario.base()))?.estimate)
+        Some(self.tuning.by.judge(part.rows(), &Prices::of(self.scenario))?.estimate)
     }
 }
 

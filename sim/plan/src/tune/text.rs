@@ -208,7 +208,7 @@ fn add_late(document: &mut DocumentMut, queue: &Queue, before: &Step, late: &Ste
 ///
 /// # Errors
 /// [`RewriteError`].
-pub fn rewrite_whole(file: &str, text: &str, tuned: &WholePolicy, comment: &[String]) -> Result<String, RewriteError> {
+pub fn rewrite(file: &str, text: &str, tuned: &WholePolicy, comment: &[String]) -> Result<String, RewriteError> {
     let given = WholePolicy::parse(file, text)?;
     let from = given.base();
     let (to, preferred) = &without_preferred(from, tuned.base());

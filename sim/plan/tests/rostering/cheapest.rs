@@ -1,8 +1,7 @@
 //! The cover costs what the cheapest of all covers costs, found by trying every one of them.
 
-use crate::rostering::kit::{centre, hours, need};
+use crate::rostering::kit::{centre, cover, hours, need};
 use proptest::prelude::*;
-use tidegate_plan::shifts::cover;
 use tidegate_sim::scenario::{BreakRule, Cover, Scenario, ShiftRule, Shrinkage, ShrinkageCode};
 
 const SLOTS: usize = 5;

@@ -1,12 +1,13 @@
 //! A day end to end: a requirement becomes shifts, the floor plays them, what is missed is repaired, and a roster that went through a file
 //! scores as it did before.
 
-use crate::rostering::kit::{centre, need};
-use tidegate_model::policy::Policy;
-use tidegate_plan::Staffing;
-use tidegate_plan::exchange::{need as measured, read_roster, write_roster};
-use tidegate_plan::roster::{Repaired, Stage, repair, score};
-use tidegate_plan::shifts::{Why, cover};
+use crate::rostering::kit::{centre, cover, need};
+use tidegate_core::policy::WholePolicy;
+use tidegate_plan::exchange::{read_roster, write_roster};
+use tidegate_plan::roster::{Repaired, repair};
+use tidegate_plan::shifts::Why;
+use tidegate_plan::solve::Options;
+use tidegate_plan::{Planner, Staffing};
 use tidegate_sim::run::Alone;
 use tidegate_sim::scenario::Scenario;
 
@@ -27,17 +28,24 @@ name = "short"
 lasts = "4h"
 "#;
 
-fn stage<'a>(scenario: &'a Scenario, policy: &'a Policy, seed: u64) -> Stage<'a> {
-    Stage { scenario, policy, crew: &Alone, seed, replications: 12 }
+/// The day with few replications.
+fn day() -> (Scenario, WholePolicy) {
+    let (scenario, policy) = centre(TOP, PLAN);
+    (Scenario { replications: 12, ..scenario }, policy)
 }
 
-fn repaired(scenario: &Scenario, policy: &Policy, one: f64, both: f64) -> Repaired {
-    repair(&stage(scenario, policy, 7), &need(0.5, &[&[one; 16], &[both; 16]])).unwrap_or_else(|error| panic!("{error}"))
+fn planner<'a>(scenario: &'a Scenario, policy: &'a WholePolicy, seed: u64) -> Planner<'a> {
+    Planner::new(scenario, policy, &Alone).with_seed(seed)
+}
+
+fn repaired(scenario: &Scenario, policy: &WholePolicy, one: f64, both: f64) -> Repaired {
+    let need = need(0.5, &[&[one; 16], &[both; 16]]);
+    repair(&planner(scenario, policy, 7), &need, &Options::default()).unwrap_or_else(|error| panic!("{error}")).0
 }
 
 #[test]
 fn what_is_missed_is_repaired_and_a_roster_comes_back_as_good() {
-    let (scenario, policy) = centre(TOP, PLAN);
+    let (scenario, policy) = day();
     let made = repaired(&scenario, &policy, 5.0, 2.0);
     assert!(made.rounds > 0, "five and two are too few to begin with");
     assert!(made.scored.holds, "{:?}", made.scored.targets);
@@ -45,7 +53,7 @@ fn what_is_missed_is_repaired_and_a_roster_comes_back_as_good() {
     let back = read_roster(&scenario, "roster.csv", &written).unwrap_or_else(|faults| panic!("{faults}"));
     assert_eq!(back.on(&scenario), made.roster.on(&scenario), "another floor came back");
     // Other customers: the level lies within both intervals of it.
-    let again = score(&stage(&scenario, &policy, 4_711), &back).unwrap_or_else(|error| panic!("{error}"));
+    let (again, _) = planner(&scenario, &policy, 4_711).score(&back, &Options::default()).unwrap_or_else(|error| panic!("{error}"));
     let level = |of: &tidegate_plan::roster::Scored| of.report.all.service_level.served_within_of_offered;
     let (before, after) = (level(&made.scored), level(&again));
     let apart = (before.mean.unwrap_or(0.0) - after.mean.unwrap_or(1.0)).abs();
@@ -54,13 +62,14 @@ fn what_is_missed_is_repaired_and_a_roster_comes_back_as_good() {
     // One agent fewer all day is seen.
     let mut fewer = back;
     fewer.people.truncate(fewer.people.len() / 2);
-    let worse = score(&stage(&scenario, &policy, 4_711), &fewer).unwrap_or_else(|error| panic!("{error}"));
+    let (worse, _) =
+        planner(&scenario, &policy, 4_711).score(&fewer, &Options::default()).unwrap_or_else(|error| panic!("{error}"));
     assert!(!worse.holds && level(&worse).mean < after.mean, "{worse:?}");
 }
 
 #[test]
 fn rounds_end_and_the_result_says_so() {
-    let (mut scenario, policy) = centre(TOP, PLAN);
+    let (mut scenario, policy) = day();
     for rule in &mut scenario.plan.as_mut().expect("a plan").shift {
         rule.agents_max = Some(2);
     }
@@ -71,9 +80,9 @@ fn rounds_end_and_the_result_says_so() {
 
 #[test]
 fn more_agents_are_worth_less_and_less() {
-    let (scenario, policy) = centre(TOP, PLAN);
+    let (scenario, policy) = day();
     let staff = Staffing { interval: scenario.grid, agents: vec![vec![6; 16], vec![3; 16]] };
-    let file = measured(&stage(&scenario, &policy, 3), &staff).unwrap_or_else(|error| panic!("{error}"));
+    let file = planner(&scenario, &policy, 3).need(&staff).unwrap_or_else(|error| panic!("{error}"));
     assert_eq!((file.intervals.len(), file.intervals[1].to_string().as_str()), (16, "2026-11-11T08:30+08:00"));
     for set in &file.skill_sets {
         assert!(set.gain.iter().all(|curve| curve.windows(2).all(|pair| pair[0].contacts >= pair[1].contacts)));
@@ -81,7 +90,7 @@ fn more_agents_are_worth_less_and_less() {
         let last: f64 = set.gain.iter().map(|curve| curve[3].contacts).sum();
         assert!(first > last && last >= 0.0 && first > 16.0, "{}: {first} and {last}", set.name);
     }
-    let again = measured(&stage(&scenario, &policy, 3), &staff).unwrap_or_else(|error| panic!("{error}"));
+    let again = planner(&scenario, &policy, 3).need(&staff).unwrap_or_else(|error| panic!("{error}"));
     assert_eq!(again, file);
 }
 

@@ -3,6 +3,7 @@
 use crate::rostering::kit::centre;
 use tidegate_plan::exchange::{ROSTER_BYTES_MAX, ROSTER_ROWS_MAX, calendar, read_roster, rules, write_roster};
 use tidegate_plan::roster::Roster;
+use tidegate_plan::solve::Options;
 use tidegate_sim::scenario::{Scenario, ShrinkageCode};
 
 const HEAD: &str = "agent,group,activity,start,end\n";
@@ -50,7 +51,7 @@ fn spells_make_shifts_and_come_back_as_they_were() {
     let scenario = scenario(PLAN);
     let written = write_roster(&scenario, &roster).expect("it has moments");
     assert_eq!(read_roster(&scenario, "again", &written), Ok(roster.clone()));
-    let breaches = roster.breaches(&scenario);
+    let breaches = roster.breaches(&scenario, &Options::default());
     assert!(breaches.len() == 2 && breaches[0].contains("120 min of rest before 2026-11-11 14:00"), "{breaches:?}");
     assert!(breaches[1].contains("2 shifts in seven days"), "{breaches:?}");
 }

@@ -2,8 +2,10 @@
 //!
 //! It knows no expected value: those stand in the tests.
 
-use tidegate_model::policy::Policy;
+use tidegate_core::policy::WholePolicy;
 use tidegate_plan::Staffing;
+use tidegate_plan::shifts::{self, Cover, ShiftsError};
+use tidegate_plan::solve::Options;
 use tidegate_sim::floor::Setup;
 use tidegate_sim::scenario::{Scenario, Span, parse};
 
@@ -57,12 +59,17 @@ pub fn text(top: &str, plan: &str) -> String {
 }
 
 /// The scenario and its policy.
-pub fn centre(top: &str, plan: &str) -> (Scenario, Policy) {
+pub fn centre(top: &str, plan: &str) -> (Scenario, WholePolicy) {
     let text = text(top, plan);
     let scenario = parse("centre.toml", &text).unwrap_or_else(|errors| panic!("{errors}"));
     let policy = scenario.policy_text.clone().expect("the policy is inside");
     let setup = Setup::new(scenario.clone(), "centre.toml", &text, "policy", &policy).unwrap_or_else(|error| panic!("{error}"));
     (scenario, setup.policy().clone())
+}
+
+/// The cheapest cover of a requirement, with the default options.
+pub fn cover(scenario: &Scenario, policy: &WholePolicy, need: &Staffing<f64>) -> Result<Cover, ShiftsError> {
+    shifts::cover(scenario, policy, need, need, &Options::default()).map(|(cover, _)| cover)
 }
 
 /// Hours.

@@ -2,8 +2,8 @@
 
 use tidegate_plan::roster::{Roster, read_contracts};
 use tidegate_plan::shifts::Why;
-use tidegate_plan::solve::{Options, Solution, solve};
-use tidegate_plan::{Effort, Question, Standing};
+use tidegate_plan::solve::{Options, Solution};
+use tidegate_plan::{Effort, Planner, Standing};
 use tidegate_sim::floor::Setup;
 use tidegate_sim::run::Alone;
 use tidegate_sim::scenario::parse;
@@ -89,9 +89,11 @@ fn options(setup: &Setup, people: &[Terms]) -> Options {
 fn solved(text: &str, people: &[Terms]) -> Solution {
     let setup = setup(text);
     let effort = Effort { look: 15_000, judgement: 100_000 };
-    let question =
-        Question { scenario: setup.scenario(), policy: setup.policy(), crew: &Alone, seed: 1, effort, watch: &|_, _| {} };
-    solve(&question, &options(&setup, people)).unwrap_or_else(|error| panic!("{error}"))
+    Planner::of(&setup, &Alone)
+        .with_seed(1)
+        .with_effort(effort)
+        .solve(&options(&setup, people))
+        .unwrap_or_else(|error| panic!("{error}"))
 }
 
 fn roster(solution: &Solution) -> &Roster {
@@ -175,7 +177,7 @@ fn a_tight_team_covers_the_week_within_everybodys_terms() {
     let (setup, others): (_, Vec<Terms>) = (setup(without_breaks()), people.into_iter().rev().collect());
     assert!(broken(roster(&solution), &others).len() >= 3);
     let options = options(&setup, &others);
-    let breaches = roster(&solution).breaches_with(&options.apply(setup.scenario()).expect("valid"), &options).join("\n");
+    let breaches = roster(&solution).breaches(&options.apply(setup.scenario()).expect("valid"), &options).join("\n");
     assert!(breaches.contains("outside their availability") && breaches.contains("above max_hours"), "{breaches}");
 }
 

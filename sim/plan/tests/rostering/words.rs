@@ -1,7 +1,7 @@
 //! What no shift covers is named, with the reason and a remedy.
 
-use crate::rostering::kit::{centre, need};
-use tidegate_plan::shifts::{Cover, Gap, ShiftsError, Why, cover};
+use crate::rostering::kit::{centre, cover, need};
+use tidegate_plan::shifts::{Cover, Gap, ShiftsError, Why};
 
 const TOP: &str = "length = \"8h\"\ngrid = \"1h\"";
 

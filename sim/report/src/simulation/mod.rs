@@ -18,9 +18,8 @@ use crate::words::{Language, Words};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use thiserror::Error;
-use tidegate_plan::internal::WholeOutcome;
 use tidegate_sim::run::{self, DemandReport, Outcome};
-use tidegate_sim::scenario::{Scenario, WholeScenario};
+use tidegate_sim::scenario::Scenario;
 
 /// A simulation's page.
 #[derive(Clone, Copy, Debug)]
@@ -80,65 +79,56 @@ pub enum ReadError {
 /// # Errors
 /// [`ReadError`].
 pub fn read_simulation(page: &str) -> Result<ReadSimulation, ReadError> {
-    read_whole_simulation(page).map(|(read, _)| read)
-}
-
-/// As [`read_simulation`], and the outcome with its campaigns.
-///
-/// # Errors
-/// [`ReadError`].
-pub fn read_whole_simulation(page: &str) -> Result<(ReadSimulation, WholeOutcome), ReadError> {
     let data = data_of(page)?;
     let bad = |what: &dyn ToString| ReadError::Head(what.to_string());
     let (head, outcome) = data.split_once('\n').ok_or_else(|| bad(&"the result is missing"))?;
     let head: Head<'_> = serde_json::from_str(head).map_err(|error| bad(&error))?;
     let language = Language::of_tag(&head.language).ok_or_else(|| bad(&"its language is neither en nor zh-CN"))?;
-    let whole = WholeOutcome::read(outcome)?;
-    let outcome = whole.base.clone();
-    Ok((ReadSimulation { outcome, file: head.file.into_owned(), language, version: head.version.into_owned() }, whole))
+    let outcome = Outcome::read(outcome)?;
+    Ok(ReadSimulation { outcome, file: head.file.into_owned(), language, version: head.version.into_owned() })
 }
 
 /// What every section looks at.
 pub(crate) struct View<'a> {
     pub(crate) outcome: &'a Outcome,
-    pub(crate) whole: &'a WholeScenario,
-    /// Its base.
     pub(crate) scenario: &'a Scenario,
     pub(crate) file: &'a str,
     pub(crate) words: &'a Words,
     pub(crate) clock: Clock,
 }
 
-/// The page of an outcome. `file` is the scenario's, as the commands on the page name it.
-///
-/// # Panics
-/// When the outcome is of another scenario: their demands or groups differ in number.
-pub fn simulation_page(result: &WholeOutcome, scenario: &WholeScenario, file: &str, language: Language) -> String {
-    let (outcome, whole, scenario) = (&result.base, scenario, scenario.base());
-    let (report, words) = (&outcome.report, Words::new(language));
-    assert_eq!(report.demands.len(), scenario.demand.len(), "an outcome of another scenario");
-    assert_eq!(report.groups.len(), scenario.group.len(), "an outcome of another scenario");
-    let view = View { outcome, whole, scenario, file, words: &words, clock: Clock::of(scenario) };
-    let inbound = |section: &dyn Fn() -> Html| if report.demands.is_empty() { Html::new() } else { section() };
-    let sections = [
-        inbound(&|| [view.summary(), view.day(), view.waits(), view.demands()].into_iter().collect()),
-        campaigns_section(&result.campaigns(), &words),
-        view.agents(),
-        view.ai(),
-        inbound(&|| view.exits()),
-        view.validity(Some(view.commands())),
-    ];
-    let head = Head { version: PAGE_VERSION.into(), language: language.tag().into(), file: file.into() };
-    let json = "integers, floats and names are JSON";
-    let data = serde_json::to_string(&head).expect(json) + "\n" + &serde_json::to_string(result).expect(json);
-    Page {
-        title: &words.text("title", &[("scenario", &crate::html::visible_name(&scenario.name))]),
-        header: view.header(),
-        main: sections.into_iter().collect(),
-        footer: words.say("footer", &[("version", &Html::text(VERSION))]),
-        data: Some(&data),
+impl SimulationPage<'_> {
+    /// The file.
+    ///
+    /// # Panics
+    /// When the outcome is of another scenario: their demands or groups differ in number.
+    pub fn to_html(&self) -> String {
+        let Self { outcome, scenario, file, language } = *self;
+        let (report, words) = (&outcome.report, Words::new(language));
+        assert_eq!(report.demands.len(), scenario.demand.len(), "an outcome of another scenario");
+        assert_eq!(report.groups.len(), scenario.group.len(), "an outcome of another scenario");
+        let view = View { outcome, scenario, file, words: &words, clock: Clock::of(scenario) };
+        let inbound = |section: &dyn Fn() -> Html| if report.demands.is_empty() { Html::new() } else { section() };
+        let sections = [
+            inbound(&|| [view.summary(), view.day(), view.waits(), view.demands()].into_iter().collect()),
+            campaigns_section(&outcome.campaigns, &words),
+            view.agents(),
+            view.ai(),
+            inbound(&|| view.exits()),
+            view.validity(Some(view.commands())),
+        ];
+        let head = Head { version: PAGE_VERSION.into(), language: language.tag().into(), file: file.into() };
+        let json = "integers, floats and names are JSON";
+        let data = serde_json::to_string(&head).expect(json) + "\n" + &serde_json::to_string(outcome).expect(json);
+        Page {
+            title: &words.text("title", &[("scenario", &crate::html::visible_name(&scenario.name))]),
+            header: view.header(),
+            main: sections.into_iter().collect(),
+            footer: words.say("footer", &[("version", &Html::text(VERSION))]),
+            data: Some(&data),
+        }
+        .to_html(&words)
     }
-    .to_html(&words)
 }
 
 impl View<'_> {

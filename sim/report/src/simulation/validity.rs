@@ -7,8 +7,6 @@ use super::View;
 use crate::blocks::{Table, facts, paragraph, section};
 use crate::html::Html;
 use crate::number::{span, whole};
-use tidegate_sim::internal::SpreadKind;
-use tidegate_sim::internal::campaigns::campaigns;
 use tidegate_sim::scenario::{Arrivals, AtEnd, Demand, Group, Spread};
 
 /// Where an input comes from, the best known first.
@@ -22,13 +20,13 @@ enum Source {
 const SOURCES: [Source; 3] = [Source::Observed, Source::Estimated, Source::Stated];
 
 fn spread(spread: &Spread) -> Source {
-    match SpreadKind::from(spread) {
-        SpreadKind::Uniform { .. } => Source::Stated,
-        SpreadKind::Empirical { .. } => Source::Observed,
-        SpreadKind::Table { .. } => Source::Estimated,
-        SpreadKind::Mixture { part } => part.iter().map(|part| self::spread(&part.spread)).max().unwrap_or(Source::Stated),
-        SpreadKind::Constant { .. } | SpreadKind::Exponential { .. } | SpreadKind::LogNormal { .. } => Source::Stated,
-        SpreadKind::Gamma { .. } | SpreadKind::Weibull { .. } => Source::Stated,
+    match spread {
+        Spread::Uniform { .. } => Source::Stated,
+        Spread::Empirical { .. } => Source::Observed,
+        Spread::Table { .. } => Source::Estimated,
+        Spread::Mixture { part } => part.iter().map(|part| self::spread(&part.spread)).max().unwrap_or(Source::Stated),
+        Spread::Constant { .. } | Spread::Exponential { .. } | Spread::LogNormal { .. } => Source::Stated,
+        Spread::Gamma { .. } | Spread::Weibull { .. } => Source::Stated,
     }
 }
 
@@ -109,8 +107,8 @@ impl View<'_> {
 
     fn left_out(&self) -> Vec<Html> {
         let (words, scenario) = (self.words, self.scenario);
-        let lines = match campaigns(self.whole) {
-            [] if self.whole.has_trunks() => "out-blocked",
+        let lines = match self.scenario.campaigns.as_slice() {
+            [] if self.scenario.has_trunks() => "out-blocked",
             [] => "out-lines",
             _ => "out-campaigns",
         };

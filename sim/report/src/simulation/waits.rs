@@ -112,7 +112,7 @@ impl View<'_> {
             (name, cells)
         });
         let heads = ["demand", "handed-on", "mean-wait", "hung-up"];
-        self.by_demand(if self.whole.has_turns() { "later-waits" } else { "waits-again" }, &heads, rows.collect())
+        self.by_demand(if self.scenario.has_turns() { "later-waits" } else { "waits-again" }, &heads, rows.collect())
     }
 
     fn percentiles(&self) -> Html {

@@ -38,7 +38,7 @@ pub(super) fn keep_inputs(
     (options, rules): (&Options, &Rostering),
     draft: &mut Schedule,
 ) -> Result<Vec<Change>> {
-    let scenario = model.scenario.base();
+    let scenario = &model.scenario;
     let mut args = arguments(SCENARIO, options, rules);
     let mut files = BTreeMap::from([(SCENARIO.to_owned(), model.scenario.to_toml().map_err(Error::internal)?)]);
     if !options.people.is_empty() {
@@ -98,10 +98,10 @@ pub(super) fn file(cx: &Context, schedule: &Schedule, name: &str) -> Result<File
         model.for_simulation()?;
         match name {
             WEEK => model.scenario.to_toml().map_err(Error::internal)?,
-            ROSTER => write_shifts(model.scenario.base(), &model.assignments(&schedule.worked())).map_err(Error::internal)?,
+            ROSTER => write_shifts(&model.scenario, &model.assignments(&schedule.worked())).map_err(Error::internal)?,
             _ => {
                 let (options, rules) = model.rules();
-                write_people(model.scenario.base(), &options.people, &rules)
+                write_people(&model.scenario, &options.people, &rules)
             }
         }
     } else {

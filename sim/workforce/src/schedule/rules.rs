@@ -62,7 +62,7 @@ pub(crate) fn breaches(schedule: &Schedule) -> Result<Vec<Breach>> {
     // Leave takes a shift away or shortens it, and breaks no rule by that.
     let all = schedule.neighbours.iter().chain(&schedule.shifts);
     let shifts: Vec<Shift> = all.filter(|shift| shift.without(&schedule.leave).is_some()).cloned().collect();
-    let found = violations(model.scenario.base(), &options, &rostering, &model.assignments(&shifts)).map_err(Error::internal)?;
+    let found = violations(&model.scenario, &options, &rostering, &model.assignments(&shifts)).map_err(Error::internal)?;
     let ids = model.ids_by_name();
     let found = found.iter().filter(|violation| violation.rule != Broken::Leave).filter_map(|violation| {
         let (rule, at_ms) = (&violation.rule, model.origin_ms + violation.at_min * MINUTE_MS);

@@ -15,10 +15,10 @@ use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_plan::internal::{Assignment, OffQueue, Pattern, Rostering, Turn};
 use tidegate_plan::roster::{Availability, Contract};
 use tidegate_plan::solve::Options;
-use tidegate_sim::internal::{may_get, set_pauses};
+use tidegate_sim::internal::may_get;
 use tidegate_sim::scenario::{
     AtEnd, BreakRule, Demand, Group, Moment, PeakPeriod, People, Plan, SPAN_MAX_S, Scenario, ShiftRule, Shrinkage, ShrinkageCode,
-    Span, Spread, Staffing, Target, WholeScenario,
+    Span, Spread, Staffing, Target,
 };
 
 /// Leave for this much of a day makes it a day of leave.
@@ -47,7 +47,7 @@ impl Scope {
 /// See the module.
 pub(super) struct Model<'a> {
     pub schedule: &'a Schedule,
-    pub scenario: WholeScenario,
+    pub scenario: Scenario,
     pub origin_ms: i64,
     /// Each person's unique name and group.
     people: BTreeMap<&'a PersonId, (String, usize)>,
@@ -81,7 +81,11 @@ impl<'a> Model<'a> {
         for (name, place) in schedule.people.iter().map(|member| &people[&member.id]) {
             plan.people.names.entry(group[*place].name.clone()).or_default().push(name.clone());
         }
-        let base = Scenario {
+        let period = |(name, from_ms, until_ms): &(String, i64, i64)| {
+            let [from, until] = [from_ms, until_ms].map(|at_ms| at_ms.saturating_sub(origin_ms).clamp(0, length_ms));
+            (from < until).then(|| PeakPeriod::new(name, span_ms(from), span_ms(until - from)))
+        };
+        let scenario = Scenario {
             name: format!("week of {}", schedule.week),
             about: String::new(),
             policy: None,
@@ -100,22 +104,18 @@ impl<'a> Model<'a> {
             group,
             ai: Vec::new(),
             channel: work::channels(schedule),
+            peak_periods: scope.peak_plans.iter().filter_map(period).collect(),
+            campaigns: Vec::new(),
+            pauses: schedule.pauses(),
             fairness: None,
         };
-        let mut scenario = WholeScenario::from(base);
-        set_pauses(&mut scenario, schedule.pauses());
-        let period = |(name, from_ms, until_ms): &(String, i64, i64)| {
-            let [from, until] = [from_ms, until_ms].map(|at_ms| at_ms.saturating_sub(origin_ms).clamp(0, length_ms));
-            (from < until).then(|| PeakPeriod::new(name, span_ms(from), span_ms(until - from)))
-        };
-        scenario.set_peak_periods(scope.peak_plans.iter().filter_map(period).collect());
         Ok(Self { schedule, scenario, origin_ms, people })
     }
 
     /// Parses the policy, and drops the skills that it does not know.
     pub(super) fn policy(&mut self) -> Result<WholePolicy> {
         let policy = WholePolicy::parse("policy", &self.schedule.policy).map_err(Error::internal)?;
-        for group in &mut self.scenario.base_mut().group {
+        for group in &mut self.scenario.group {
             group.skills.retain(|skill, _| policy.base().skills.contains(skill));
         }
         Ok(policy)
@@ -124,13 +124,13 @@ impl<'a> Model<'a> {
     /// The skills of the people in these groups, as the schedule has them.
     pub(super) fn skills_in(&self, groups: &[usize]) -> BTreeSet<BTreeMap<String, u8>> {
         let theirs = self.schedule.people.iter().filter(|member| groups.contains(&self.people[&member.id].1));
-        let unnamed = groups.iter().filter_map(|group| self.scenario.base().group.get(*group)).map(|group| &group.skills);
+        let unnamed = groups.iter().filter_map(|group| self.scenario.group.get(*group)).map(|group| &group.skills);
         theirs.map(|member| &member.skills).chain(unnamed).cloned().collect()
     }
 
     /// For each queue, whether anybody can serve it.
     pub(super) fn served(&self, policy: &WholePolicy) -> Vec<bool> {
-        let Scenario { demand, group, .. } = self.scenario.base();
+        let Scenario { demand, group, .. } = &self.scenario;
         demand.iter().map(|demand| group.iter().any(|group| may_get(group, demand, policy))).collect()
     }
 
@@ -139,7 +139,7 @@ impl<'a> Model<'a> {
         let policy = self.policy()?;
         if self.served(&policy).contains(&false) {
             let skills = policy.base().skills.iter().map(|skill| (skill.clone(), 10)).collect();
-            self.scenario.base_mut().group.push(group("(nobody)".to_owned(), skills, 64, 0, Losses::default()));
+            self.scenario.group.push(group("(nobody)".to_owned(), skills, 64, 0, Losses::default()));
         }
         Ok(policy)
     }
@@ -194,7 +194,7 @@ impl<'a> Model<'a> {
         options.max_occupancy = schedule.targets.max_occupancy.map(|cap| cap.clamp(0.05, 1.0));
         for member in &schedule.people {
             let (name, group) = &self.people[&member.id];
-            let mut contract = Contract::new(name, &self.scenario.base().group[*group].name);
+            let mut contract = Contract::new(name, &self.scenario.group[*group].name);
             contract.leave = leave_days(schedule, &member.id).into_iter().map(|day| number(day)..=number(day)).collect();
             if let Some(terms) = schedule.settings.terms(&member.id) {
                 contract.min_hours = terms.min_hours.filter(|_| terms.is_scheduled && !member.is_gone);

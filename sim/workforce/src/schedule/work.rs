@@ -52,7 +52,7 @@ impl Schedule {
 /// An agent who is given several mails at once is no faster than with one after the other.
 pub(super) fn channels(schedule: &Schedule) -> Vec<Channel> {
     let units = schedule.people.iter().chain(&schedule.numbered).map(|member| member.units).max().unwrap_or(1);
-    let channel = Channel { name: MAIL.to_owned(), slow_down: (1..=units).map(f64::from).collect() };
+    let channel = Channel::new(MAIL, (1..=units).map(f64::from).collect());
     schedule.routes.iter().any(|route| route.can_wait).then_some(channel).into_iter().collect()
 }
 
@@ -99,5 +99,8 @@ pub(super) fn demand(schedule: &Schedule, name: String, queue: &QueueDemand, rou
         repeat: None,
         transfer: None,
         callback: None,
+        turns: None,
+        reply_after: None,
+        email: false,
     }
 }
