@@ -15,21 +15,10 @@ const VARIABLE: &str = "TIDEGATE_LOG";
 const DEFAULT: &str = "warn,openraft=error";
 /// Libraries that log callers' numbers, tools' results and every stray packet. They are silent unless a directive names them.
 const QUIET: [&str; 2] = ["rmcp", "str0m"];
-/// Modules whose older names still work in directives.
-const TARGETS: [(&str, &str); 4] =
-    [("r::live", "r::actors"), ("::standing", "::queue_position"), ("::floor", "::server"), ("::hearing", "::live_review")];
+/// The crates that a directive for the whole router covers too.
+const ROUTER_CRATES: [&str; 9] = ["cell", "store", "cluster", "webhook", "node", "diagnostics", "people", "api", "http"];
 /// The crates that a directive for the whole server covers too.
 const SERVER_CRATES: [&str; 8] = ["listener", "feature", "services", "ai_agents", "campaigns", "planning", "review", "tools"];
-/// Modules of the server that are now in other crates, and their paths there.
-const MOVED: [(&str, &str); 7] = [
-    ("ai", "ai_agents"),
-    ("campaigns", "campaigns"),
-    ("tools", "tools"),
-    ("workforce", "planning::workforce"),
-    ("look_ahead", "planning::look_ahead"),
-    ("live_review", "review::live_review"),
-    ("training", "review::training"),
-];
 
 /// The level of a process's log.
 #[derive(Clone, Debug)]
@@ -60,7 +49,7 @@ impl Logs {
 }
 
 fn filter(level: &str) -> EnvFilter {
-    let parse = |directives: &str| EnvFilter::try_new(with_current_targets(directives)).ok();
+    let parse = |directives: &str| EnvFilter::try_new(with_member_crates(directives)).ok();
     let asked = std::env::var(VARIABLE).ok().and_then(|directives| parse(&directives));
     let filter = asked.or_else(|| parse(level).filter(|_| !level.trim().is_empty())).unwrap_or_else(|| EnvFilter::new(DEFAULT));
     let named = filter.to_string();
@@ -71,56 +60,28 @@ fn filter(level: &str) -> EnvFilter {
     quiet.fold(filter, EnvFilter::add_directive)
 }
 
-/// Makes a directive for `tidegate_router`, or for a module of the server, apply to the crates that hold the code.
-fn with_current_targets(directives: &str) -> String {
+/// Makes a directive for `tidegate_router` or `tidegate_server` apply to the crates that hold their code.
+fn with_member_crates(directives: &str) -> String {
     let mut all = directives.to_owned();
     for directive in directives.split(',').map(str::trim) {
         let (target, level) = directive.split_once('=').unwrap_or((directive, "trace"));
-        let target = TARGETS.iter().fold(target.to_owned(), |target, (old, new)| target.replace(old, new));
-        let current = match target.split_once("::").unwrap_or((&target, "")) {
-            ("tidegate_router", "") => {
-                ["cell", "store", "cluster", "webhook", "node", "diagnostics", "people", "api", "http"].map(str::to_owned).to_vec()
-            }
-            ("tidegate_router", path) if path.starts_with("cluster") || path.starts_with("webhook") => vec![path.to_owned()],
-            ("tidegate_router", path) => {
-                ["cell", "store", "node", "diagnostics", "api"].map(|name| format!("{name}::{path}")).to_vec()
-            }
-            ("tidegate_server", "") => SERVER_CRATES.map(str::to_owned).to_vec(),
-            ("tidegate" | "tidegate_server", path) if path.starts_with("listener") || path.starts_with("forwarding") => {
-                vec![format!("listener::{path}")]
-            }
-            ("tidegate" | "tidegate_server", path) if let Some(moved) = moved_from_server(path) => vec![moved],
-            ("tidegate", path) if !path.is_empty() => vec![format!("server::{path}")],
-            _ => Vec::new(),
+        let crates = match target {
+            "tidegate_router" => ROUTER_CRATES.as_slice(),
+            "tidegate_server" => SERVER_CRATES.as_slice(),
+            _ => &[],
         };
-        all.extend(current.iter().map(|target| format!(",tidegate_{target}={level}")));
+        all.extend(crates.iter().map(|name| format!(",tidegate_{name}={level}")));
     }
     all
-}
-
-fn moved_from_server(path: &str) -> Option<String> {
-    let module = path.split("::").next()?;
-    let (_, now) = MOVED.iter().find(|(old, _)| *old == module)?;
-    Some(path.replacen(module, now, 1))
 }
 
 #[cfg(test)]
 mod tests {
     #[test]
-    fn a_directive_for_the_router_reaches_its_crates() {
-        let all = super::with_current_targets("warn,tidegate_router=info,tidegate_router::live=debug,tidegate::ai");
-        for wanted in ["warn", "tidegate_cluster=info", "tidegate_node::actors=debug", "tidegate_ai_agents=trace"] {
+    fn a_directive_for_the_router_or_the_server_reaches_its_crates() {
+        let all = super::with_member_crates("warn,tidegate_router=info,tidegate_server");
+        for wanted in ["warn", "tidegate_cluster=info", "tidegate_node=info", "tidegate_listener=trace", "tidegate_tools=trace"] {
             assert!(all.split(',').any(|directive| directive == wanted), "{wanted} in {all}");
-        }
-    }
-
-    #[test]
-    fn a_directive_for_the_server_reaches_its_crates() {
-        let all = super::with_current_targets(
-            "tidegate_server=info,tidegate_server::forwarding=debug,tidegate_server::campaigns::runner",
-        );
-        for wanted in ["listener=info", "tools=info", "listener::forwarding=debug", "campaigns::runner=trace"] {
-            assert!(all.split(',').any(|directive| directive == format!("tidegate_{wanted}")), "{wanted} in {all}");
         }
     }
 }

@@ -11,8 +11,6 @@ mod print;
 mod beside;
 mod cli;
 mod commands;
-#[cfg(test)]
-mod compat_tests;
 mod failure;
 mod l10n;
 mod logs;

@@ -177,7 +177,7 @@ fn a_drill_runs_against_a_node_with_tls() {
 fn returning_visitors_with_the_old_widget_go_on_in_earlier_conversations() {
     let place = Place::new();
     let node = place.node(|text| text);
-    let ran = place.drill(&["--url", &node.base(), "--channels", "web", "--widget", "old", "--returning", "1", "--json"]);
+    let ran = place.drill(&["--against", &node.base(), "--channels", "web", "--widget", "old", "--returning", "1", "--json"]);
     let result = json(&ran.ends(0, &[]).out);
     let (contacts, web) = (count(&result, "/ledger/counter"), |key: &str| count(&result, &format!("/load/web/{key}")));
     assert!(web("sessions_in_hello") == 0 && web("sessions_by_post") >= contacts, "{result:#}");

@@ -172,16 +172,11 @@ impl<'a> Tab<'a> {
         let (inbox, known) = (run.target.site.account(Channel::Web, *demand).name, browser.visitor.lock().clone());
         let new = NewVisitor { inbox, visitor: known.as_ref().map(|known| known.id.clone()), ..NewVisitor::default() };
         if self.widget == Widget::Current {
-            match WebClient::open(self.base, &new, known.as_ref().map(|known| known.conversation.as_str())).await {
-                Ok(client) => {
-                    run.meter.lock().load.web.sessions_in_hello += 1;
-                    self.keep_session(client.visitor(), client.conversation(), client.token());
-                    return Ok(client);
-                }
-                // An older node does not know this hello.
-                Err(ClientError::Refused { status: 400 | 422, .. }) => self.widget = Widget::Old,
-                Err(error) => return Err(Setback::of_client(error)),
-            }
+            let conversation = known.as_ref().map(|known| known.conversation.as_str());
+            let client = WebClient::open(self.base, &new, conversation).await.map_err(Setback::of_client)?;
+            run.meter.lock().load.web.sessions_in_hello += 1;
+            self.keep_session(client.visitor(), client.conversation(), client.token());
+            return Ok(client);
         }
         if self.token.is_empty() {
             self.post_session(&new).await?;

@@ -67,8 +67,6 @@ pub mod calibrate;
 pub mod erlang;
 pub mod forecast;
 pub mod output;
-#[doc(hidden)]
-pub use tidegate_model::spreadsheet;
 
 pub mod report;
 

@@ -198,7 +198,7 @@ fn judged(name: &str, fitted: &Calibration, replications: u64, days: bool) -> Ju
         let day: DayNumber = first.asked.day();
         let (contacts, later) = rest.split_at(rest.partition_point(|contact| contact.asked.day() == day));
         rest = later;
-        let scenario = match Day::new(RecordedDay { day, contacts, names: &kept.names }, fitted, &policy, &streams) {
+        let scenario = match recorded_day(RecordedDay { day, contacts, names: &kept.names }, fitted, &policy, &streams) {
             Ok(scenario) => scenario,
             Err(error) => {
                 println!("{error}: left out ({} rows)", contacts.len());

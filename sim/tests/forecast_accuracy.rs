@@ -12,7 +12,7 @@ use tidegate_sim::forecast::answer::read_answer;
 use tidegate_sim::forecast::core::{Events, Model};
 use tidegate_sim::forecast::paths::poisson;
 use tidegate_sim::forecast::rolling::{Compared, Rolling};
-use tidegate_sim::forecast::series::{Series, SeriesError, read_long, write_long, write_paths};
+use tidegate_sim::forecast::series::{Series, SeriesError, write_paths};
 use tidegate_sim::kernel::sample::Distribution;
 use tidegate_sim::kernel::{Mrg32k3a, Streams};
 
@@ -202,9 +202,6 @@ fn the_same_streams_give_the_same_paths() {
 #[test]
 fn files_go_round_and_bad_ones_are_named() {
     let series = made(3, 0.02, 1);
-    let mut bytes = Vec::new();
-    write_long(&series, &mut bytes).expect("written");
-    assert_eq!(read_long(bytes.as_slice(), "long.csv").expect("read"), std::slice::from_ref(&series));
     let model = Model::fit(&series, &Events::new(), DayNumber(MONDAY + 21)).expect("weeks");
     let day = DayNumber(MONDAY + 21);
     let paths = model.paths(&[day], &Events::new(), model.factor(), 3, &Streams::seeded(1));
@@ -228,21 +225,13 @@ fn files_go_round_and_bad_ones_are_named() {
             "unique_id,ds,y\na,soon,1\n",
             "f.csv:2: ds: found “soon”, expected a date or a timestamp, such as 2026-11-11 09:30:00; correct the row or delete it",
         ),
-        (
-            "unique_id,ds,y\na,2026-01-05,1\na,2026-01-05,2\n",
-            "f.csv: series “a” has two rows of 2026-01-05 00:00:00; intervals must not overlap",
-        ),
-        (
-            "unique_id,ds,y\na,1900-01-05,1\na,2026-01-05,2\n",
-            "f.csv: series “a” spans 46022 days, more than 20000; correct the dates",
-        ),
     ] {
-        match read_long(text.as_bytes(), "f.csv") {
+        match read_answer(text.as_bytes(), "f.csv") {
             Err(error) => assert_eq!(error.to_string(), expected),
             Ok(read) => panic!("{text}: {read:?}"),
         }
     }
-    assert!(matches!(read_long(b"".as_slice(), "f.csv"), Err(SeriesError::Column { .. })));
+    assert!(matches!(read_answer(b"".as_slice(), "f.csv"), Err(SeriesError::Column { .. })));
 }
 
 fn told(name: &str, compared: &Compared) {
@@ -322,13 +311,16 @@ fn text(path: &Path) -> String {
     text
 }
 
-/// Columns renamed to the long form and read by the product's own reader.
+/// A series of timestamps or dates with their counts, on the largest step that all of them stand on.
 fn long(id: &str, rows: impl Iterator<Item = (String, String)>) -> Series {
-    let mut file = String::from("unique_id,ds,y\n");
-    for (ds, y) in rows {
-        file.push_str(&format!("{id},{ds},{y}\n"));
-    }
-    read_long(file.as_bytes(), id).expect("a long file").remove(0)
+    let at = |ds: &str| {
+        let time: jiff::civil::DateTime = ds.trim().parse().expect("a date or a timestamp");
+        At(time.duration_since(jiff::civil::date(1970, 1, 1).at(0, 0, 0, 0)).as_millis() as i64)
+    };
+    let counts: Vec<(At, f64)> = rows.map(|(ds, y)| (at(&ds), y.trim().parse().expect("a count"))).collect();
+    let fits = |step_s: &u32| 86_400 % step_s == 0 && counts.iter().all(|(at, _)| at.of_day_ms() % (step_s * 1_000) == 0);
+    let step_s = (1..=86_400).rfind(fits).expect("whole seconds");
+    Series::from_counts(id, step_s, counts)
 }
 
 fn five_minutes(path: &Path) -> Series {

@@ -10,10 +10,7 @@ use tidegate_sim::erlang::{Agents, Demand, Patience, ServiceLevelKind, Waiting};
 use tidegate_sim::kernel::sample::{normal_quantile, standard_exponential};
 use tidegate_sim::kernel::{Mrg32k3a, Purpose, Streams};
 use tidegate_sim::output::student::binomial_distribution;
-use tidegate_sim::output::{
-    Interval, Kn, Moments, OutputError, RatioMoments, WarmUp, batch_means, bonferroni, control, holm, mean_interval, mser5, ocba,
-    paired, quantile_interval, ratio_delta, ratio_jackknife, select_kn, welch,
-};
+use tidegate_sim::output::{Interval, Kn, Moments, OutputError, WarmUp, batch_means, control, mean_interval, mser5, select_kn};
 
 fn seed() -> u64 {
     std::env::var("TIDEGATE_SEED").ok().and_then(|text| text.parse().ok()).unwrap_or(618)
@@ -75,58 +72,6 @@ fn a_planted_mistake_is_caught() {
         moments.mean().expect("five").abs() <= half
     });
     assert!(binomial_distribution(covering, of, 0.95) < 1e-6, "{covering} of {of} passes for 95 %");
-}
-
-/// Days of Poisson-like volume and a share of them: the truth is 0.2.
-fn days(stream: &mut Mrg32k3a, count: usize) -> Vec<(f64, f64)> {
-    (0..count)
-        .map(|_| {
-            let offered = 50.0 + 100.0 * stream.next_u01();
-            // Noise in proportion, and no mean of its own.
-            (offered * 0.2 + offered * 0.1 * normal_quantile(stream.next_u01_53()), offered)
-        })
-        .collect()
-}
-
-#[test]
-fn ratios() {
-    let of = runs(1_000);
-    let delta = count(of, |run| {
-        ratio_delta(&RatioMoments::of(days(&mut stream(run), 40)).expect("finite"), 0.95).expect("one").covers(0.2)
-    });
-    covered("ratio, delta", delta, of, 0.93, 0.96);
-    let jackknife = count(of, |run| ratio_jackknife(&days(&mut stream(run), 40), 0.95).expect("one").covers(0.2));
-    covered("ratio, jackknife", jackknife, of, 0.93, 0.965);
-    // The mean of ratios of few, skewed denominators is biased; the jackknife takes the first order of it away.
-    let pairs = [(1.0, 2.0), (3.0, 1.0), (2.0, 4.0)];
-    let all = 6.0 / 7.0;
-    let left_out = [(5.0, 5.0), (3.0, 6.0), (4.0, 3.0)].map(|(over, under): (f64, f64)| over / under);
-    let by_hand = 3.0 * all - 2.0 * left_out.iter().sum::<f64>() / 3.0;
-    let found = ratio_jackknife(&pairs, 0.9).expect("one").estimate;
-    assert!((found - by_hand).abs() < 1e-14, "{found} {by_hand}");
-    assert_eq!(ratio_jackknife(&[(1.0, 0.0), (1.0, 0.0)], 0.9), Err(OutputError::NoDenominator));
-    assert!(matches!(ratio_jackknife(&[(1.0, 1.0)], 0.9), Err(OutputError::TooFew { found: 1, least: 2 })));
-}
-
-#[test]
-fn quantiles() {
-    let of = runs(1_000);
-    for (q, n) in [(0.5, 60), (0.9, 120), (0.99, 700)] {
-        let truth = -libm::log(1.0 - q);
-        let mut reached: f64 = 1.0;
-        let covering = count(of, |run| {
-            let interval = quantile_interval(exponentials(&mut stream(run), n), q, 0.95).expect("one");
-            reached = interval.level;
-            interval.covers(truth)
-        });
-        // Order statistics are discrete: the level reached is at least the one asked for, and known.
-        assert!((0.95..0.99).contains(&reached), "{reached}");
-        covered("quantile", covering, of, reached, reached);
-    }
-    let few = quantile_interval(vec![1.0; 50], 0.99, 0.95).expect_err("fifty say nothing of the last hundredth");
-    assert_eq!(few, OutputError::TooFew { found: 50, least: 368 });
-    let enough = |n: u64| quantile_interval(vec![1.0; n as usize], 0.99, 0.95).is_ok();
-    assert!(enough(368) && !enough(366));
 }
 
 #[test]
@@ -196,51 +141,6 @@ fn formula(pool: Pool) -> Waiting {
     Waiting::new(agents, Demand::new(pool.load, 1.0).expect("a demand"), patience).expect("stable")
 }
 
-/// The same customers in both: the difference between 12 and 11 agents is seen at a fraction of the width.
-#[test]
-fn common_random_numbers_pay() {
-    let mean = |agents, replication| {
-        let met = contacts(Pool { agents, load: 10.0, patience: Some(2.0) }, seed(), replication, 200, 1_000);
-        met.iter().map(|met| met.wait).sum::<f64>() / met.len() as f64
-    };
-    let first: Vec<f64> = (0..30).map(|at| mean(12, at)).collect();
-    let same: Vec<f64> = (0..30).map(|at| mean(11, at)).collect();
-    let other: Vec<f64> = (30..60).map(|at| mean(11, at)).collect();
-    let with = paired(&first, &same, 0.95).expect("one");
-    let without = welch(&moments(first.iter().copied()), &moments(other), 0.95).expect("one");
-    let truth = formula(Pool { agents: 11, load: 10.0, patience: Some(2.0) }).mean_wait()
-        - formula(Pool { agents: 12, load: 10.0, patience: Some(2.0) }).mean_wait();
-    assert!(with.covers(truth) && without.covers(truth), "{truth} {with:?} {without:?}");
-    assert!(with.half_width() * 2.0 < without.half_width(), "{with:?} {without:?}");
-    assert_eq!(paired(&first, &same[1..], 0.9), Err(OutputError::Unequal { found: 29, expected: 30 }));
-    // Welch's example worked by hand: variances 1 and 4 of 5 and 10, freedom 0.6² / (0.2²/4 + 0.4²/9) = 12.96.
-    let five = moments([-1.264_911_064_067_351_8, 0.0, 0.0, 0.0, 1.264_911_064_067_351_8].map(|x| x * 1.25_f64.sqrt()));
-    let ten = moments((0..10).map(|at| if at % 2 == 0 { 3.6_f64.sqrt() } else { -(3.6_f64.sqrt()) }));
-    let found = welch(&five, &ten, 0.95).expect("one").half_width();
-    assert!((found - 0.6_f64.sqrt() * tidegate_sim::output::student::t_quantile(0.975, 12.96)).abs() < 1e-9, "{found}");
-}
-
-#[test]
-fn several_at_once() {
-    let of = runs(400);
-    let of_ten = |run: u64| -> Vec<Moments> {
-        let mut stream = stream(run);
-        (0..10).map(|_| moments(normals(&mut stream, 12))).collect()
-    };
-    let all = count(of, |run| bonferroni(&of_ten(run), 0.9).expect("ten").iter().all(|interval| interval.covers(0.0)));
-    covered("ten intervals together", all, of, 0.9, 0.92);
-    let none_wrong = count(of, |run| holm(&of_ten(run), 0.9).expect("ten").iter().all(|judged| judged.p_adjusted >= 0.1));
-    covered("Holm rejects no true one of ten", none_wrong, of, 0.9, 0.92);
-    // By hand: p of 0.01, 0.04, 0.03 become 0.03, 0.06, 0.06. Their t at two degrees of freedom:
-    let with_t = |t: f64| moments([-1.0, 0.0, 1.0].map(|x| x + t / 3.0_f64.sqrt()));
-    let t = |p: f64| tidegate_sim::output::student::t_quantile(1.0 - p / 2.0, 2.0);
-    let judged = holm(&[with_t(t(0.01)), with_t(t(0.04)), with_t(t(0.03))], 0.95).expect("three");
-    for (judged, (p, adjusted)) in judged.iter().zip([(0.01, 0.03), (0.04, 0.06), (0.03, 0.06)]) {
-        assert!((judged.p - p).abs() < 1e-12 && (judged.p_adjusted - adjusted).abs() < 1e-12, "{judged:?}");
-    }
-    assert!(holm(&[moments([1.0])], 0.9).is_err());
-}
-
 #[test]
 fn selection_finds_the_best() {
     let of = runs(100);
@@ -277,20 +177,6 @@ fn selection_finds_the_best() {
     }
     select_kn(kn, 0, |_, _| Ok::<_, Infallible>(0.0)).expect_err("nobody to choose from");
     select_kn(kn, 2, |_, at| Ok::<_, Infallible>(if at > 9 { f64::NAN } else { at as f64 })).expect_err("no number");
-}
-
-#[test]
-fn a_budget_goes_where_it_tells_most() {
-    // By hand: means 3, 2, 1 of deviation 1: ratios 1 and ¼, the best √(1 + 1/16).
-    let of = |mean: f64| moments([mean - 1.0, mean, mean + 1.0]);
-    let shares = ocba(&[of(1.0), of(3.0), of(2.0)], 1_000);
-    let total = 1.25 + (1.0_f64 + 1.0 / 16.0).sqrt();
-    for (share, weight) in shares.iter().zip([0.25, (1.0_f64 + 1.0 / 16.0).sqrt(), 1.0]) {
-        assert!((*share as f64 - 1_000.0 * weight / total).abs() <= 2.0, "{shares:?}");
-    }
-    assert_eq!(shares.iter().sum::<u64>(), 1_000);
-    assert_eq!(ocba(&[], 10), Vec::<u64>::new());
-    assert_eq!(ocba(&[of(1.0), of(1.0)], 10).iter().sum::<u64>(), 10);
 }
 
 /// 99 % intervals of independent runs against the closed forms: 98 to 100 % must cover. Printed as a table.

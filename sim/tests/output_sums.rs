@@ -6,7 +6,7 @@ use proptest::collection::vec;
 use proptest::prelude::{any, prop};
 use proptest::strategy::Strategy;
 use proptest::{prop_assert, prop_assert_eq};
-use tidegate_sim::output::{ExactSum, Moments, RatioMoments, Sum, Waits};
+use tidegate_sim::output::{ExactSum, Moments, Sum};
 
 fn exact(terms: &[f64]) -> ExactSum {
     let mut sum = ExactSum::default();
@@ -96,34 +96,9 @@ fn what_is_no_number_is_refused_and_changes_nothing() {
     moments.add(1e140).expect_err("its square's halves are past what is exact");
     moments.add(f64::NAN).expect_err("no number");
     assert_eq!(moments, Moments::of([2.0]).expect("finite"));
-    let mut ratio = RatioMoments::of([(1.0, 2.0)]).expect("finite");
-    ratio.add(1.0, f64::NAN).expect_err("no number");
-    assert_eq!(ratio, RatioMoments::of([(1.0, 2.0)]).expect("finite"));
     for limbs in ["[4294967296]", "[-1]"] {
         serde_json::from_str::<ExactSum>(limbs).expect_err("no canonical limb");
     }
     let long = format!("[{}0]", "0,".repeat(68));
     assert!(serde_json::from_str::<ExactSum>(&long).expect_err("too many").to_string().contains("at most 68 limbs"));
-}
-
-#[test]
-fn waits_add_up_and_their_quantiles_are_a_thousandth_off_at_most() {
-    let (mut all, mut odd, mut even) =
-        (Waits::new().expect("memory"), Waits::new().expect("memory"), Waits::new().expect("memory"));
-    for wait in 0..100_000_u64 {
-        all.add(wait);
-        if wait % 2 == 0 { even.add(wait) } else { odd.add(wait) }
-    }
-    even.merge(&odd);
-    for q in [0.001, 0.5, 0.9, 0.999] {
-        let found = all.quantile_ms(q).expect("a share").expect("waits");
-        assert!((found as f64 - q * 100_000.0).abs() <= 1.0 + q * 100.0, "{q}: {found}");
-        assert_eq!(even.quantile_ms(q), all.quantile_ms(q));
-    }
-    assert_eq!((even.count(), even.mean_ms(), even.longer()), (100_000, Some(49_999.5), 0));
-    assert!(all.at_most(20_000).abs_diff(20_001) <= 20);
-    all.add(u64::MAX);
-    assert_eq!((all.longer(), all.count()), (1, 100_001));
-    assert_eq!(Waits::new().expect("memory").quantile_ms(0.5), Ok(None));
-    all.quantile_ms(1.0).expect_err("no share");
 }

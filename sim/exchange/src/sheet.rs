@@ -131,23 +131,10 @@ impl<R: Read + Seek> Book<R> {
         merged.map_err(|error| ReadError::Workbook { file: self.file.clone(), cause: error.to_string() })
     }
 
-    /// The sheet that holds intervals: the one of that name, else the first.
-    pub fn intervals_sheet(&self) -> Option<String> {
-        self.named(&INTERVALS).or_else(|| self.sheets().into_iter().next())
-    }
-
-    /// Reads the rows of one sheet into `sink`, columns named as ours.
+    /// Reads the rows of one sheet into `sink`, and tells how the sheet was read.
     ///
     /// # Errors
     /// [`ReadError`]; a bad row is no error but a fault in the account.
-    pub fn read_rows(&mut self, sheet: &str, reading: &Reading, sink: &mut dyn Sink) -> Result<Account, ReadError> {
-        Ok(self.read_intervals(sheet, reading, &Options::default(), sink)?.0)
-    }
-
-    /// As [`Self::read_rows`], with options, and with how the sheet was read.
-    ///
-    /// # Errors
-    /// The same.
     pub fn read_intervals(
         &mut self,
         sheet: &str,

@@ -14,7 +14,7 @@ use encoding_rs::GB18030;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
-use tidegate_sim::spreadsheet::guarded;
+use tidegate_model::spreadsheet::guarded;
 
 /// Rows that are kept for a dialect that wants them sorted.
 pub const ROWS_SORTED_MAX: usize = 2_000_000;

@@ -164,8 +164,10 @@ fn a_sheet_gives_back_what_it_holds() {
     let mut bytes = Cursor::new(Vec::new());
     writer.finish(&mut bytes).expect("in memory");
     let mut book = Book::open(bytes, "book.xlsx").expect("a workbook");
-    let (sheet, mut back) = (book.intervals_sheet().expect("a sheet"), Vec::new());
-    let account = book.read_rows(&sheet, &Reading { faults: 3, ..Reading::default() }, &mut back).expect("rows");
+    let mut back = Vec::new();
+    let (account, _) = book
+        .read_intervals("Intervals", &Reading { faults: 3, ..Reading::default() }, &Default::default(), &mut back)
+        .expect("rows");
     assert_eq!(account.faults.first, []);
     assert!(back == rows, "{:?}", back.iter().zip(&rows).find(|(a, b)| a != b));
 }

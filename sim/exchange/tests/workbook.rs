@@ -181,7 +181,7 @@ fn names_need_no_care() {
         .expect("a sheet");
     let mut book = Book::open(Cursor::new(bytes), "plan.xlsx").expect("a workbook");
     assert_eq!(book.sheets().last().map(String::as_str), Some("R&D <\"1\">"));
-    let read = book.read_rows("R&D <\"1\">", &Reading::default(), &mut Vec::new());
+    let read = book.read_intervals("R&D <\"1\">", &Reading::default(), &Default::default(), &mut Vec::new());
     assert!(matches!(read, Err(ReadError::Fault(_))), "a sheet without intervals");
 }
 

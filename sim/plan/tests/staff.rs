@@ -3,7 +3,8 @@
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use tidegate_plan::backtest::{self, BacktestError, backtest};
-use tidegate_plan::staff::{Deferred, Interval, Method, Options, StaffError, Staffed, staff, staff_fitted};
+use tidegate_plan::internal::staff_log;
+use tidegate_plan::staff::{Deferred, Interval, Method, Options, StaffError, Staffed, staff};
 use tidegate_sim::calibrate::read::{ReadReport, Sink};
 use tidegate_sim::calibrate::{At, Ended, History, Observed, Service, Standing, calibrate};
 use tidegate_sim::floor::Setup;
@@ -231,7 +232,7 @@ fn a_call_log_is_fitted_and_staffed_as_the_week_after_it() {
     let fitted = calibrate(tally, 3_600, ReadReport::default(), &Streams::seeded(1)).expect("contacts");
     let mut options = Options::default();
     options.replications = Some(48);
-    let staffed = staff_fitted(&fitted, &options, &Alone).expect("staffed");
+    let staffed = staff_log(&fitted, None, &options, &Alone).expect("staffed");
     assert_eq!((staffed.method, staffed.intervals.len()), (Method::Simulated, 7 * 8));
     assert_eq!(staffed.intervals[0].start, "2027-03-15T08:00:00");
     near(staffed.options.patience_s.expect("fitted"), 120.0, 12.0);

@@ -246,11 +246,6 @@ impl Names {
     pub fn agent_name(&self, agent: AgentId) -> &str {
         self.agents.names.get(agent.0 as usize).map_or("", String::as_str)
     }
-
-    /// How many classes there are.
-    pub fn class_count(&self) -> usize {
-        self.classes.names.len()
-    }
 }
 
 impl Register {
@@ -294,6 +289,6 @@ mod tests {
         }
         assert_eq!(names.class("7"), Ok(ClassId(7)), "a known name is still found");
         assert_eq!(names.class_name(ClassId(7)), "7");
-        assert_eq!(names.class_count(), MAX_CLASSES);
+        assert_eq!(names.classes.names.len(), MAX_CLASSES);
     }
 }

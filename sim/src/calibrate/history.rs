@@ -79,7 +79,7 @@ impl History {
     ///
     /// # Errors
     /// [`ScenarioError`].
-    pub fn Day::new(
+    pub fn recorded_day(
         &self,
         day: DayNumber,
         fitted: &Calibration,

@@ -82,7 +82,7 @@ pub struct RecordedDay<'a> {
 ///
 /// # Errors
 /// [`ScenarioError`].
-pub fn Day::new(of: RecordedDay<'_>, fitted: &Calibration, policy: &str, streams: &Streams) -> Result<Scenario, ScenarioError> {
+pub fn recorded_day(of: RecordedDay<'_>, fitted: &Calibration, policy: &str, streams: &Streams) -> Result<Scenario, ScenarioError> {
     logged_day(of, &DayStates::new(), fitted, policy, streams)
 }
 

@@ -8,9 +8,9 @@ use super::series::{LONG, SeriesError, moment};
 use crate::calibrate::contact::At;
 use crate::calibrate::read::lines::{ByLine, numbered};
 use crate::calibrate::stats::quantile;
-use crate::spreadsheet::unguarded;
 use std::collections::BTreeMap;
 use std::io::Read;
+use tidegate_model::spreadsheet::unguarded;
 
 /// What is said of one moment.
 #[derive(Clone, Debug, Default, PartialEq)]

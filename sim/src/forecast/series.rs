@@ -1,16 +1,15 @@
-//! Counts on a grid: days of equal intervals, some of them not observed. Long files in and out, sample paths out.
+//! Counts on a grid: days of equal intervals, some of them not observed. Sample paths are written in the long form.
 //!
 //! The long form is the one that forecasting engines share: `unique_id, ds, y`, a row an interval; what comes back is
 //! [`super::answer`]'s. An interval that a file does not have was not observed, which is not the same as nobody having come. It
 //! refuses to know what is counted.
 
-use crate::calibrate::contact::{At, DAY_MS, DayNumber};
-use crate::calibrate::read::lines::{ByLine, numbered};
-use crate::spreadsheet::{guarded, unguarded};
+use crate::calibrate::contact::{At, DayNumber};
 use jiff::civil::DateTime;
 use std::collections::BTreeMap;
-use std::io::{Read, Write};
+use std::io::Write;
 use thiserror::Error;
+use tidegate_model::spreadsheet::guarded;
 
 /// Days that one series may span.
 pub const MAX_DAYS: usize = 20_000;
@@ -74,16 +73,6 @@ pub enum SeriesError {
         #[source]
         source: csv::Error,
     },
-    /// Two rows of one interval.
-    #[error("{file}: series “{id}” has two rows of {at}; intervals must not overlap")]
-    Overlap {
-        /// The file as named.
-        file: String,
-        /// The series.
-        id: String,
-        /// The interval.
-        at: String,
-    },
     /// More days than [`MAX_DAYS`].
     #[error("{file}: series “{id}” spans {days} days, more than {MAX_DAYS}; correct the dates")]
     TooLong {
@@ -94,13 +83,6 @@ pub enum SeriesError {
         /// How many.
         days: i64,
     },
-}
-
-/// One row of a long file.
-#[derive(Clone, Debug, PartialEq)]
-struct Row {
-    at: At,
-    y: f64,
 }
 
 impl Series {
@@ -163,60 +145,6 @@ impl Series {
     }
 }
 
-/// Reads a long file: `unique_id, ds, y`; other columns are left alone.
-///
-/// # Errors
-/// [`SeriesError`]: a bad row is an error here, a forecast made of half a file is worse than none.
-pub fn read_long(bytes: impl Read, file: &str) -> Result<Vec<Series>, SeriesError> {
-    let failed = |source| SeriesError::Csv { file: file.to_owned(), source };
-    let mut reader = csv::Reader::from_reader(ByLine::new(bytes));
-    let header = reader.headers().map_err(failed)?.clone();
-    let place = |column: &'static str| {
-        let found = header.iter().position(|name| name.trim_start_matches('\u{feff}').trim() == column);
-        found.ok_or_else(|| SeriesError::Column { file: file.to_owned(), column, expected: LONG })
-    };
-    let (id, ds, y) = (place("unique_id")?, place("ds")?, place("y")?);
-    let mut rows: BTreeMap<String, Vec<Row>> = BTreeMap::new();
-    for record in numbered(&mut reader) {
-        let (line, record) = record.map_err(failed)?;
-        let field = |place: usize| record.get(place).unwrap_or("").trim();
-        let bad = |field: &'static str, found: &str, expected: &'static str| SeriesError::Row {
-            file: file.to_owned(),
-            line,
-            field,
-            found: found.chars().take(40).collect(),
-            expected,
-        };
-        let at = moment(field(ds)).ok_or_else(|| bad("ds", field(ds), "a date or a timestamp, such as 2026-11-11 09:30:00"))?;
-        let count = field(y).parse().ok().filter(|y: &f64| y.is_finite() && *y >= 0.0);
-        let y = count.ok_or_else(|| bad("y", field(y), "a number of 0 or more"))?;
-        rows.entry(unguarded(field(id)).to_owned()).or_default().push(Row { at, y });
-    }
-    if rows.is_empty() {
-        return Err(SeriesError::Empty { file: file.to_owned() });
-    }
-    rows.into_iter().map(|(id, rows)| gridded(id, rows, file)).collect()
-}
-
-fn gridded(id: String, mut rows: Vec<Row>, file: &str) -> Result<Series, SeriesError> {
-    rows.sort_by_key(|row| row.at);
-    if let Some(pair) = rows.windows(2).find(|pair| pair[0].at == pair[1].at) {
-        return Err(SeriesError::Overlap { file: file.to_owned(), id, at: written(pair[0].at) });
-    }
-    let days = rows.last().map_or(0, |last| last.at.day().0) - rows.first().map_or(0, |first| first.at.day().0) + 1;
-    if days > MAX_DAYS as i64 {
-        return Err(SeriesError::TooLong { file: file.to_owned(), id, days });
-    }
-    // The grid is the largest step that all moments stand on.
-    let step_ms = rows.iter().fold(DAY_MS as u64, |step, row| gcd(step, u64::from(row.at.of_day_ms())));
-    let step_s = u32::try_from(step_ms / 1_000).unwrap_or(86_400).max(1);
-    Ok(Series::from_counts(&id, step_s, rows.into_iter().map(|row| (row.at, row.y))))
-}
-
-fn gcd(a: u64, b: u64) -> u64 {
-    if b == 0 { a } else { gcd(b, a % b) }
-}
-
 pub(super) fn moment(text: &str) -> Option<At> {
     let parsed: DateTime = match text.parse::<DateTime>() {
         Ok(parsed) => parsed,
@@ -230,21 +158,6 @@ pub(super) fn moment(text: &str) -> Option<At> {
 pub fn written(at: At) -> String {
     let seconds = at.of_day_ms() / 1_000;
     format!("{} {:02}:{:02}:{:02}", at.day().date(), seconds / 3_600, seconds / 60 % 60, seconds % 60)
-}
-
-/// Writes a series in the long form; intervals that were not observed have no row.
-///
-/// # Errors
-/// What the writer says.
-pub fn write_long(series: &Series, to: impl Write) -> Result<(), csv::Error> {
-    let mut writer = csv::Writer::from_writer(to);
-    writer.write_record(["unique_id", "ds", "y"])?;
-    for (day, counts) in &series.days {
-        for (interval, y) in counts.iter().enumerate().filter(|(_, y)| y.is_finite()) {
-            writer.write_record([&*guarded(&series.id), &written(series.at(*day, interval)), &y.to_string()])?;
-        }
-    }
-    Ok(writer.flush()?)
 }
 
 /// Sample paths of some days: for each path, for each day, counts by interval.

@@ -39,12 +39,12 @@ pub struct CalendarCounts {
 /// A calendar of events of type `E`. See the module's head for order and cost.
 ///
 /// ```
-/// use tidegate_model::{Millis, Timestamp};
+/// use tidegate_model::Timestamp;
 /// use tidegate_sim::kernel::Calendar;
 ///
 /// let mut calendar = Calendar::new(Timestamp(0));
-/// let patience = calendar.schedule_in(Millis(90_000), "gives up");
-/// calendar.schedule_in(Millis(12_000), "is answered");
+/// let patience = calendar.schedule(Timestamp(90_000), "gives up");
+/// calendar.schedule(Timestamp(12_000), "is answered");
 /// assert_eq!(calendar.pop().map(|due| (due.at, due.event)), Some((Timestamp(12_000), "is answered")));
 /// assert_eq!(calendar.cancel(patience), Some("gives up"));
 /// assert_eq!(calendar.pop(), None);
@@ -150,14 +150,6 @@ impl<E> Calendar<E> {
         self.live += 1;
         self.counts.scheduled += 1;
         Handle(ticket)
-    }
-
-    /// Schedules `event` a span after now.
-    ///
-    /// # Panics
-    /// As [`schedule`](Self::schedule).
-    pub fn schedule_in(&mut self, span: Millis, event: E) -> Handle {
-        self.schedule(self.now + span, event)
     }
 
     /// Takes a scheduled event back; `None` if it fired or was cancelled before. O(1) amortised.

@@ -64,7 +64,6 @@ enum Kind {
     LogNormal { mu: f64, sigma: f64 },
     Gamma { shape: f64, scale: f64 },
     Weibull { shape: f64, scale: f64 },
-    Empirical { sorted: Vec<f64> },
 }
 
 impl Distribution {
@@ -108,19 +107,6 @@ impl Distribution {
         Ok(Self(Kind::Weibull { shape: positive("shape", shape)?, scale: positive("scale", scale)? }))
     }
 
-    /// Resamples these observations, each as likely as another.
-    ///
-    /// # Errors
-    /// [`SampleError::Empty`] without observations, [`SampleError::NotFinite`] for one that is not finite.
-    pub fn empirical(observations: impl IntoIterator<Item = f64>) -> Result<Self, SampleError> {
-        let mut sorted = observations.into_iter().map(|x| finite("observation", x)).collect::<Result<Vec<_>, _>>()?;
-        if sorted.is_empty() {
-            return Err(SampleError::Empty);
-        }
-        sorted.sort_by(f64::total_cmp);
-        Ok(Self(Kind::Empirical { sorted }))
-    }
-
     /// One sample.
     #[inline]
     pub fn sample(&self, stream: &mut impl Uniform) -> f64 {
@@ -130,7 +116,6 @@ impl Distribution {
             Kind::LogNormal { mu, sigma } => libm::exp(mu + sigma * normal_quantile(stream.next_u01())),
             Kind::Gamma { shape, scale } => scale * standard_gamma(*shape, stream),
             Kind::Weibull { shape, scale } => scale * libm::pow(stream.next_exponential(), 1.0 / shape),
-            Kind::Empirical { sorted } => sorted[pick(stream.next_u01(), sorted.len())],
         }
     }
 }
@@ -307,7 +292,6 @@ mod tests {
         check(Distribution::gamma(0.4, 1.0), 0.4, 0.4_f64.sqrt());
         let g = |k: f64| libm::tgamma(1.0 + k / 1.5);
         check(Distribution::weibull(1.5, 2.0), 2.0 * g(1.0), 2.0 * (g(2.0) - g(1.0) * g(1.0)).sqrt());
-        check(Distribution::empirical([1.0, 2.0, 3.0, 4.0]), 2.5, 1.25_f64.sqrt());
     }
 
     #[test]
@@ -318,7 +302,6 @@ mod tests {
         );
         assert!(Distribution::log_normal(f64::INFINITY, 1.0).is_err());
         assert!(Distribution::exponential(f64::NAN).is_err());
-        assert_eq!(Distribution::empirical([]), Err(SampleError::Empty));
     }
 
     #[test]

@@ -52,9 +52,6 @@ pub enum OutputError {
         /// Length of the other.
         expected: usize,
     },
-    /// The denominator of a ratio is zero on average.
-    #[error("the ratio is undefined: the mean of its denominator is 0")]
-    NoDenominator,
     /// Controls that depend on one another, or do not vary.
     #[error("control variate {index} is constant or depends on the others; leave it out")]
     Collinear {

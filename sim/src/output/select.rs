@@ -1,12 +1,10 @@
-//! The best of several policies: a fully sequential procedure with a guarantee, and an allocation that spends replications well.
+//! The best of several policies: a fully sequential procedure with a guarantee.
 //!
 //! [`Kn`] (Kim and Nelson) eliminates a policy as soon as another is surely better by more than an indifference zone δ; with probability at
 //! least 1 − α the last one is the best, or within δ of it. It takes common random numbers: variances are those of differences.
-//! [`ocba`] (Chen and others) says how to share a budget so that the best is most probably found; it promises nothing and is fast.
-//! Larger is better; negate costs. Neither knows what a policy is.
+//! Larger is better; negate costs. It does not know what a policy is.
 //!
-//! Sources: S.-H. Kim, B. L. Nelson, ACM TOMACS 11 (2001) 251-273; C.-H. Chen, J. Lin, E. Yücesan, S. Chick, Discrete Event Dynamic
-//! Systems 10 (2000) 251-270.
+//! Source: S.-H. Kim, B. L. Nelson, ACM TOMACS 11 (2001) 251-273.
 
 use super::exact::NotFinite;
 use super::moments::Moments;
@@ -131,38 +129,4 @@ pub fn select_kn<E: std::error::Error + 'static>(
     let means: Vec<f64> = sums.iter().zip(&replications).map(|(sum, n)| sum.value() / *n as f64).collect();
     let best = left.iter().copied().max_by(|a, b| means[*a].total_cmp(&means[*b]).then(b.cmp(a))).unwrap_or(0);
     Ok(Selected { best, left, replications, means })
-}
-
-/// How to share `budget` replications in all, those done included, among policies with these moments (at least two each): the number
-/// that each should have had. Larger means are better.
-pub fn ocba(policies: &[Moments], budget: u64) -> Vec<u64> {
-    let figures: Vec<(f64, f64)> =
-        policies.iter().map(|moments| (moments.mean().unwrap_or(0.0), moments.deviation().unwrap_or(0.0))).collect();
-    let Some(best) = (0..figures.len()).max_by(|a, b| figures[*a].0.total_cmp(&figures[*b].0).then(b.cmp(a))) else {
-        return Vec::new();
-    };
-    let (best_mean, best_deviation) = figures[best];
-    // A policy as good as the best would be given everything; this gap is below what anybody tells apart.
-    let floor = 1e-9 * (libm::fabs(best_mean) + best_deviation) + f64::MIN_POSITIVE;
-    let mut weights: Vec<f64> = figures
-        .iter()
-        .map(|(mean, deviation)| {
-            let signal = deviation / libm::fmax(best_mean - mean, floor);
-            signal * signal
-        })
-        .collect();
-    let of_others: f64 = figures
-        .iter()
-        .zip(&weights)
-        .enumerate()
-        .filter(|(at, ((_, deviation), _))| *at != best && *deviation > 0.0)
-        .map(|(_, ((_, deviation), weight))| (weight / deviation) * (weight / deviation))
-        .sum();
-    weights[best] = best_deviation * libm::sqrt(of_others);
-    let total: f64 = weights.iter().sum();
-    let share = |weight: f64| if total > 0.0 { weight / total } else { 1.0 / figures.len() as f64 };
-    let mut shares: Vec<u64> = weights.iter().map(|weight| libm::floor(share(*weight) * budget as f64) as u64).collect();
-    // What rounding left goes to the best.
-    shares[best] += budget.saturating_sub(shares.iter().sum());
-    shares
 }

@@ -158,7 +158,6 @@ fn status(at: &Asked, as_json: bool, lang: Lang) -> Result<(), Failure> {
         say(&format!("{} {leader} ({} {})", lang.say("leader", "主节点"), lang.say("term", "任期"), cluster["term"]))?;
         let disks = lang.say("disks written before an acknowledgement:", "“已确认”表示写入的磁盘数：");
         say(&format!("{disks} {}", cluster["acknowledged_on_disks"]))?;
-        // A node of an older release reports no names.
         let nodes = cluster["nodes"].as_array().into_iter().flatten().map(|node| (node["name"].as_str().unwrap_or("-"), node));
         let width = nodes.clone().map(|(name, _)| name.chars().count()).max().unwrap_or(0);
         for (name, node) in nodes {

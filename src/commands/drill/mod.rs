@@ -36,7 +36,7 @@ pub struct Drill {
     #[arg(required_unless_present = "node")]
     scenario: Option<PathBuf>,
     /// Running nodes, as `http(s)://HOST:PORT`, separated by commas. Without it the drill starts its own.
-    #[arg(long, alias = "url", value_name = "URL", value_delimiter = ',', conflicts_with_all = ["cluster", "kill_leader"])]
+    #[arg(long, value_name = "URL", value_delimiter = ',', conflicts_with_all = ["cluster", "kill_leader"])]
     against: Vec<String>,
     /// Write the configuration that --against needs into --dir, and exit.
     #[arg(long, conflicts_with_all = ["against", "cluster", "kill_leader", "find_limit", "report", "shard"])]

@@ -200,7 +200,7 @@ pub fn run(args: &Forecast, lang: Lang) -> Result<(), Failure> {
     super::heard(printed.and_then(|()| out.flush()))
 }
 
-/// A queue's name, and the one that earlier releases gave it in a node's log, which scripts and scenarios may still use.
+/// A queue's name, and the number by which a scenario that was fitted to a log without names calls it.
 fn names_of(series: &Series) -> [String; 2] {
     [series.id.clone(), queue_by_number(QueueName::of(&series.id))]
 }

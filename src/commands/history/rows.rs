@@ -35,8 +35,7 @@ pub struct Contact {
     outcome: Option<String>,
     reason: Option<String>,
     agent: Option<String>,
-    /// An older node names none.
-    direction: Option<String>,
+    direction: String,
     reopens: Option<String>,
     #[serde(default)]
     call: bool,
@@ -101,7 +100,7 @@ impl Contact {
 
     /// What kind of contact it is.
     pub fn opened(&self) -> Progress {
-        let direction = Direction::ALL.iter().copied().find(|known| Some(known.slug()) == self.direction.as_deref());
+        let direction = Direction::ALL.iter().copied().find(|known| known.slug() == self.direction);
         let reopens = ContactId(number(self.reopens.as_deref()).unwrap_or(0));
         Progress::Opened { direction: direction.unwrap_or_default(), reopens, is_call: self.call }
     }

@@ -251,7 +251,7 @@ impl Readers {
         let plain = |report| (report, Understood::default());
         if is_journal {
             self.begins(path);
-            let read = read::read_journal_before(super::open_log(path)?.as_ref(), &zone, sink, watch);
+            let read = read::read_journal(super::open_log(path)?.as_ref(), &zone, sink, watch);
             self.ended(path);
             return read.map(plain).map_err(|error| match error {
                 // A cluster's log is read from a copy, which nobody knows.

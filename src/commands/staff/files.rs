@@ -60,7 +60,7 @@ pub fn write(path: &Path, format: Format, view: &View<'_>, lang: Lang) -> Result
 fn csv(view: &View<'_>) -> anyhow::Result<Vec<u8>> {
     let field = |cell| match cell {
         Cell::Empty => String::new(),
-        Cell::Text(text) | Cell::Start(text) => tidegate_sim::spreadsheet::guarded(text).into_owned(),
+        Cell::Text(text) | Cell::Start(text) => tidegate_model::spreadsheet::guarded(text).into_owned(),
         Cell::Number(number, _) | Cell::Share(number) => ((number * 1e4).round() / 1e4).to_string(),
     };
     let mut writer = csv::Writer::from_writer(Vec::new());

@@ -16,7 +16,7 @@ use crate::table::{DAY_FRACTION_MAX, Row, Table, commonest, dates, note};
 use jiff::civil::{Date, DateTime};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
-use tidegate_sim::spreadsheet::unguarded;
+use tidegate_model::spreadsheet::unguarded;
 
 /// Longest interval: a day of 25 hours.
 pub(crate) const LENGTH_MAX_S: u32 = 90_000;

@@ -16,9 +16,7 @@ use tidegate_sim::calibrate::{
     AgentId, At, CalibrateError, Calibration, ClassId, DayNumber, Ended, History, Observed, Service, Standing, calibrate,
 };
 use tidegate_sim::floor::{Happened, Setup};
-use tidegate_sim::internal::{
-    Pauses, breaks_follow_queue, day_without_agents, handle_factor, logged_work, tally_within,
-};
+use tidegate_sim::internal::{Pauses, breaks_follow_queue, day_without_agents, handle_factor, logged_work, tally_within};
 use tidegate_sim::kernel::Streams;
 use tidegate_sim::run::Crew;
 use tidegate_sim::scenario::{Group, ROWS_MAX, Scenario, Shift, Span, Staffing};
@@ -269,7 +267,7 @@ impl<'a> Fit<'a> {
     ) -> Result<Setup, BacktestError> {
         let mut scenario = match self.pauses {
             Some(_) => self.with_shifts(day)?,
-            None => self.log.Day::new(day, &self.calibration, &self.policy_text, &self.streams)?,
+            None => self.log.recorded_day(day, &self.calibration, &self.policy_text, &self.streams)?,
         };
         scenario.within = span(within_s);
         change(&mut scenario);

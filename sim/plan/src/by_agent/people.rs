@@ -7,9 +7,9 @@ use crate::shifts::kinds;
 use crate::solve::Options;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
+use tidegate_model::spreadsheet::{guarded, unguarded};
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::scenario::{Scenario, ShiftRule};
-use tidegate_sim::spreadsheet::{guarded, unguarded};
 
 /// The columns that may follow [`CONTRACT_COLUMNS`], each with the headers that it is known by.
 pub const PATTERN_COLUMNS: [&[&str]; 10] = [

@@ -11,8 +11,8 @@ use csv::{ReaderBuilder, StringRecord, WriterBuilder};
 use std::collections::BTreeMap;
 use std::fmt;
 use thiserror::Error;
+use tidegate_model::spreadsheet::{guarded, unguarded};
 use tidegate_sim::scenario::{Moment, Scenario, ShrinkageCode};
-use tidegate_sim::spreadsheet::{guarded, unguarded};
 
 /// Longest file, in bytes.
 pub const ROSTER_BYTES_MAX: usize = 32 << 20;

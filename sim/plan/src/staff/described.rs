@@ -75,7 +75,7 @@ pub fn staff_described(
     Ok((Staffed::new(&all, shown), terms))
 }
 
-/// As [`staff_fitted`](super::staff_fitted), with the handle times, patience and pauses of the log's `latest` weeks.
+/// Staffs what was fitted to a call log, with the handle times, patience and pauses of its `latest` weeks.
 ///
 /// # Errors
 /// [`StaffError`].

@@ -1,6 +1,6 @@
 //! Agents by interval for a service level target, by Erlang C, Erlang A and simulation, with shrinkage, FTE and cost.
 //!
-//! [`staff`] takes volumes and handle times by [`Interval`]; [`staff_fitted`] takes what was fitted to a call log. Both return a
+//! [`staff`] takes volumes and handle times by [`Interval`], and returns a
 //! [`Staffed`], which serialises to the JSON of `tidegate staff`. Nothing here touches a file or the terminal. Replications run on
 //! the caller's [`Crew`]: when its `stopped` returns true, from any thread, the call ends with [`StaffError::Cancelled`].
 //!
@@ -41,15 +41,6 @@ use workload::Workload;
 pub fn staff(intervals: &[Interval], options: &Options, crew: &dyn Crew) -> Result<Staffed, StaffError> {
     options.check()?;
     Ok(Staffed::new(&solve(Workload::of_intervals(intervals, options, None)?, options, crew)?, options))
-}
-
-/// Staffs a typical week, dated as the seven days after the log. All queues share one pool of agents. The options' AHT, patience
-/// and concurrency replace the fitted ones.
-///
-/// # Errors
-/// [`StaffError`].
-pub fn staff_fitted(fitted: &Calibration, options: &Options, crew: &dyn Crew) -> Result<Staffed, StaffError> {
-    described::staff_log(fitted, None, options, crew)
 }
 
 fn solve(workload: Workload, options: &Options, crew: &dyn Crew) -> Result<Solved, StaffError> {

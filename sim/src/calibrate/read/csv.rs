@@ -16,9 +16,7 @@ use ::csv::{ByteRecord, ReaderBuilder};
 use encoding_rs::{GB18030, UTF_8};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::io::{BufRead, Read};
-use std::path::Path;
 use thiserror::Error;
 
 /// How bytes stand for text.
@@ -127,27 +125,10 @@ impl Mapping {
     }
 }
 
-/// Reads a CSV file into `sink`.
-///
-/// # Errors
-/// [`ReadError`]; a bad row is no error but a finding.
-pub fn read_csv(
-    path: &Path,
-    mapping: &Mapping,
-    encoding: Encoding,
-    zone: &Zone,
-    limits: Limits,
-    sink: &mut impl Sink,
-) -> Result<ReadReport, ReadError> {
-    let file = path.display().to_string();
-    let opened = File::open(path).map_err(|source| ReadError::File { file: file.clone(), source })?;
-    read_csv_from(opened, &file, mapping, encoding, zone, limits, sink)
-}
-
 /// Reads CSV bytes, gzip or plain, into `sink`; `file` stands in findings.
 ///
 /// # Errors
-/// As [`read_csv`].
+/// [`ReadError`]; a bad row is no error but a finding.
 pub fn read_csv_from(
     bytes: impl Read,
     file: &str,

@@ -51,24 +51,11 @@ impl Witness for QueueNames<'_> {
     }
 }
 
-/// Reads a stopped node's log into `sink`.
+/// Reads a stopped node's log into `sink`, before a witness of the replay.
 ///
 /// # Errors
 /// [`ReadError::Journal`], [`ReadError::Names`], [`ReadError::Empty`].
-pub fn read_journal(path: &Path, zone: &Zone, sink: &mut impl Sink) -> Result<ReadReport, ReadError> {
-    read_journal_before(path, zone, sink, &mut ())
-}
-
-/// As [`read_journal`], before a witness of the replay.
-///
-/// # Errors
-/// As [`read_journal`].
-pub fn read_journal_before(
-    path: &Path,
-    zone: &Zone,
-    sink: &mut impl Sink,
-    witness: &mut dyn Witness,
-) -> Result<ReadReport, ReadError> {
+pub fn read_journal(path: &Path, zone: &Zone, sink: &mut impl Sink, witness: &mut dyn Witness) -> Result<ReadReport, ReadError> {
     let mut queues = QueueNames { names: BTreeMap::new(), next: witness };
     let replay = replay_dir_before(path, Keep::Contacts, &mut queues)?;
     let file = path.display().to_string();

@@ -12,9 +12,9 @@ pub(crate) mod journal;
 pub(crate) mod lines;
 mod moment;
 
-pub use self::csv::{ContactRows, Encoding, Mapping, MappingError, ROLES, read_csv, read_csv_from};
+pub use self::csv::{ContactRows, Encoding, Mapping, MappingError, ROLES, read_csv_from};
 pub use bank::{from_rows, is_bank_header, read_bank, read_bank_from};
-pub use journal::{from_records, read_journal, read_journal_before};
+pub use journal::{from_records, read_journal};
 pub use moment::{Hour, Zone};
 
 use super::contact::{AgentId, Names, NamesError, Observed, Service};

@@ -9,9 +9,9 @@ use serde::{Deserialize, Serialize};
 use std::io::Cursor;
 use tidegate_exchange::table::{Options, Source};
 use tidegate_handler::internal::Stored;
+use tidegate_model::spreadsheet::guarded;
 use tidegate_sim::forecast::core::Events;
 use tidegate_sim::forecast::holidays::Calendar;
-use tidegate_sim::spreadsheet::guarded;
 use utoipa::ToSchema;
 
 pub(super) const EVENTS_FILE: &str = "events.csv";

@@ -10,9 +10,9 @@ use tidegate_exchange::internal::work_of_series;
 use tidegate_exchange::problem::Language;
 use tidegate_exchange::table::{Options, Source};
 use tidegate_exchange::{ContactHistory, Kind};
+use tidegate_model::spreadsheet::guarded;
 use tidegate_plan::internal::Work;
 use tidegate_sim::forecast::series::Series;
-use tidegate_sim::spreadsheet::guarded;
 
 /// With more invalid rows than this, a result would describe only a part of a call log.
 pub const INVALID_SHARE_MAX: f64 = 0.02;
