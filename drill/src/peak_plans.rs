@@ -20,7 +20,7 @@ pub(crate) fn playable(setup: &Setup, not_played: &mut BTreeSet<&'static str>) -
     let mut scenario = setup.scenario().clone();
     let given = setup.scenario();
     let mut periods = given.peak_periods.clone();
-    for plan in setup.policy().peak_plans() {
+    for plan in &setup.policy().peak_plans {
         let is_diverted = |queue| plan.rules.iter().any(|rule| rule.action.slug() == "ai-first" && rule.queue == queue);
         let has_pool = |demand| given.ai.iter().any(|pool| pool.containment.contains_key(demand));
         for demand in given.demand.iter().filter(|demand| is_diverted(demand.queue_name()) && has_pool(&demand.name)) {

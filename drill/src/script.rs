@@ -276,7 +276,7 @@ impl Script {
     /// Whether web customers come back to their conversations. Not if the node would then prefer their last agent, because the
     /// simulator does not.
     pub(crate) fn keeps_conversations(&self) -> bool {
-        self.setup.policy().base().last_seat_within.0 == 0
+        self.setup.policy().last_seat_within.0 == 0
     }
 
     /// Agents on the roster.

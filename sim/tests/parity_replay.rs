@@ -33,7 +33,7 @@ fn a_log_replays_to_the_same_decisions_whole_and_by_tenant() {
     let inputs = nightly(100_000, 1_000_000);
     let live = live(inputs);
     let busy = live.seen.values().all(|seen| {
-        let [served, abandoned, ..] = seen.ledger.exits;
+        let [served, abandoned] = ["served", "abandoned_waiting"].map(|exit| seen.ledger.exits.get(exit));
         served > 100 && abandoned > 100 && seen.ledger.duplicates > 100 && seen.ledger.refused_inputs > 100
     });
     assert!(busy, "a floor on which nothing crosses proves nothing: {:?}", live.seen);

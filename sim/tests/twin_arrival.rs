@@ -1,7 +1,7 @@
 //! The log of a cell that a tenant has moved to is replayed by itself, and whoever looks on learns the roster that stands in another one.
 
-use tidegate_core::rig::{Rig, RigConfig};
 use tidegate_core::{Guard, SEM_VERSION, Tenant};
+use tidegate_harness::audit::{Rig, RigConfig};
 use tidegate_model::input::{Admin, Input, MoveAct};
 use tidegate_model::limits::Limits;
 use tidegate_model::{CellId, Seq, TenantId, Timestamp, codec};

@@ -8,7 +8,6 @@
 use crate::support::data;
 use std::path::Path;
 use tidegate_core::Ledger;
-use tidegate_core::ledger::exit_slugs;
 use tidegate_model::TenantId;
 use tidegate_sim::bank::{BankDay, BankWeek, Between, Course, DeskHabits, STORM_DAY, Script, WrapUp, fit_head_start, policy};
 use tidegate_sim::kernel::Streams;
@@ -34,7 +33,7 @@ fn run(path: &Path, days: &[BankDay], options: Play) -> BankRun {
 }
 
 fn exits(ledger: &Ledger, slug: &str) -> u64 {
-    exit_slugs().iter().zip(ledger.exits).filter(|(name, _)| **name == slug).map(|(_, count)| count).sum()
+    ledger.exits.get(slug)
 }
 
 /// What the rows fix, whatever a router does.
@@ -151,7 +150,7 @@ fn head_start_is_in_the_data() {
     assert_eq!((found.from_s, found.to_s), (89, 90));
     assert_eq!((found.pairs, found.inversions, found.inversions_without), (2_107, 143, 568));
     let policy = policy::policy().expect("sound");
-    let class = policy.base().classes.iter().find(|class| class.name == policy::PRIORITY_CLASS).expect("the priority class");
+    let class = policy.classes.iter().find(|class| class.name == policy::PRIORITY_CLASS).expect("the priority class");
     assert!((found.from_s..=found.to_s).contains(&((class.head_start.0 / 1_000) as u32)), "the policy takes what the data show");
     assert_eq!(fit_head_start(&[]), None);
 }

@@ -31,7 +31,7 @@ pub(super) fn run(command: &Forms, lang: Lang) -> Result<(), Failure> {
     let Forms::Check { form: path, policy, json } = command;
     let policy = policy.as_deref().map(read_policy).transpose().map_err(Failure::Input)?;
     let (findings, Coverage { paths, is_complete }) = match Form::read("form", &read_form(path).map_err(Failure::Input)?) {
-        Ok(form) => (form.findings(policy.as_ref().map(|policy| policy.base())), form.coverage()),
+        Ok(form) => (form.findings(policy.as_ref().map(WholePolicy::view)), form.coverage()),
         Err(findings) => (findings, Coverage { paths: 0, is_complete: false }),
     };
     let shown = path.display();

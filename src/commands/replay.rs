@@ -9,43 +9,21 @@ use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use serde_json::json;
-use std::collections::BTreeMap;
-use tidegate_core::Tenant;
-use tidegate_core::ledger::ExitTotals;
-use tidegate_model::TenantId;
-use tidegate_model::codec::Entry;
-use tidegate_model::output::Output;
-use tidegate_sim::twin::{Keep, Witness};
-
-/// Each tenant's totals by exit at the end of the log.
-#[derive(Default)]
-struct Totals(BTreeMap<TenantId, ExitTotals>);
-
-impl Witness for Totals {
-    fn entry(&mut self, _: &Entry<'_>) {}
-    fn output(&mut self, _: &Entry<'_>, _: &Output) {}
-    fn finished(&mut self, tenant: &Tenant) {
-        self.0.insert(tenant.id(), tenant.exit_totals());
-    }
-}
+use tidegate_sim::twin::Keep;
 
 pub fn run(args: &Replay, lang: Lang) -> Result<(), Failure> {
     if !args.policies.is_empty() {
         return recorded::run(args, lang);
     }
-    let mut totals = Totals::default();
-    let (report, _) = super::replay_log(&super::open_log(&args.journal)?, Keep::Contacts, &mut totals, lang)
+    let (report, _) = super::replay_log(&super::open_log(&args.journal)?, Keep::Contacts, &mut (), lang)
         .with_context(|| format!("{} cannot be replayed", args.journal.display()))
         .map_err(Failure::Input)?;
     let tenants: Vec<_> = report
         .tenants
         .iter()
         .map(|(id, t)| {
-            let exits = totals.0.get(id).into_iter().flat_map(ExitTotals::iter);
-            let exits: serde_json::Map<_, _> = exits
-                .filter(|(name, count)| *count > 0 || tidegate_core::ledger::exit_slugs().contains(name))
-                .map(|(name, count)| (name.to_owned(), json!(count)))
-                .collect();
+            let exits: serde_json::Map<_, _> =
+                t.ledger.exits.reported().map(|(name, count)| (name.to_owned(), json!(count))).collect();
             json!({
                 "tenant": id.0,
                 "inputs": t.inputs,

@@ -16,9 +16,9 @@ use sha2::{Digest, Sha256};
 use std::io::Write;
 use std::ops::Range;
 use std::path::Path;
-use tidegate_core::ledger::exit_place;
+use tidegate_core::policy::WholePolicy;
 use tidegate_model::ReasonName;
-use tidegate_model::policy::{Closed, Policy, Queue};
+use tidegate_model::policy::{Closed, Queue};
 use tidegate_model::record::Exit;
 use tidegate_sim::floor::{DemandOutcome, Replication, Setup};
 use tidegate_sim::internal::campaigns::CampaignReport;
@@ -76,7 +76,7 @@ pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
     let in_book = if into_book { workbook::put(&args.scenario, outcome, lang) } else { Ok(()) };
     let page = args.report.as_deref();
     let written = page.map(|page| results::write_page(page, outcome, setup.scenario(), &args.scenario, lang)).transpose();
-    print_with(outcome, Some(setup.policy().base()), steady.as_ref(), args.json, lang)?;
+    print_with(outcome, Some(setup.policy()), steady.as_ref(), args.json, lang)?;
     written?;
     in_book?;
     let missed = outcome.goals.iter().filter(|goal| goal.held == Some(false)).count();
@@ -182,7 +182,13 @@ pub fn print(outcome: &Outcome, json: bool, lang: Lang) -> Result<(), Failure> {
     print_with(outcome, None, None, json, lang)
 }
 
-fn print_with(outcome: &Outcome, policy: Option<&Policy>, steady: Option<&Steady>, json: bool, lang: Lang) -> Result<(), Failure> {
+fn print_with(
+    outcome: &Outcome,
+    policy: Option<&WholePolicy>,
+    steady: Option<&Steady>,
+    json: bool,
+    lang: Lang,
+) -> Result<(), Failure> {
     #[derive(serde::Serialize)]
     struct Both<'a> {
         #[serde(flatten)]
@@ -203,7 +209,7 @@ fn print_with(outcome: &Outcome, policy: Option<&Policy>, steady: Option<&Steady
 
 fn table(
     outcome: &Outcome,
-    policy: Option<&Policy>,
+    policy: Option<&WholePolicy>,
     steady: Option<&Steady>,
     lang: Lang,
     out: &mut impl Write,
@@ -321,9 +327,9 @@ fn held(goal: &GoalReport, lang: Lang, out: &mut impl Write) -> std::io::Result<
 }
 
 /// Contacts of some demands that were neither answered nor abandoned, by cause.
-fn unserved(outcome: &Outcome, demands: Range<usize>, policy: Option<&Policy>, lang: Lang) -> [(&'static str, Figure); 3] {
+fn unserved(outcome: &Outcome, demands: Range<usize>, policy: Option<&WholePolicy>, lang: Lang) -> [(&'static str, Figure); 3] {
     let count = |of: &dyn Fn(&DemandOutcome) -> u64| outcome.ratio(|row| (row.demands[demands.clone()].iter().map(of).sum(), 1));
-    let left_by = |demand: &DemandOutcome, exit| demand.counts.exits[exit_place(exit)];
+    let left_by = |demand: &DemandOutcome, exit| demand.counts.exits.of(exit);
     // Refusals are counted without their reason, but the policy shows which reasons are possible.
     let contacts = |row: &Replication| row.demands.iter().map(|demand| demand.counts.contacts + demand.open).sum::<u64>();
     let most = outcome.replications.iter().map(contacts).max().unwrap_or(0);

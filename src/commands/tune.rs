@@ -45,7 +45,7 @@ pub fn run(args: &Tune, lang: Lang) -> Result<(), Failure> {
     let tuned = tune(&scenario, &given, &tuning, &crew);
     crew.done();
     let tuned = tuned.map_err(|error| bad(error.to_string()))?;
-    let changes = changes(given.base(), tuned.policy.base());
+    let changes = changes(&given, &tuned.policy);
     let comment = comment(args, &tuning, &changes, &config_sha256(text.as_bytes(), policy.as_bytes()));
     let written = rewrite(&policy_file, &policy, &tuned.policy, &comment).map_err(|error| bad(error.to_string()))?;
     let output = args.output.display();

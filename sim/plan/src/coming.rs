@@ -127,10 +127,9 @@ const AMPLE_MAX: u32 = 100_000;
 
 fn home(trial: &Trial<'_>, demand: &Demand, interval: usize) -> Option<usize> {
     let (scenario, levers) = (trial.planner.scenario, trial.levers);
-    let queue = trial.planner.policy.base().queues.iter().find(|queue| queue.name == demand.queue_name())?;
-    let routing = trial.planner.policy.routing(&queue.name);
+    let queue = trial.planner.policy.queues.iter().find(|queue| queue.name == demand.queue_name())?;
     let able = |step: usize| {
-        let groups = (0..scenario.group.len()).filter(|g| can_serve(&scenario.group[*g], demand, queue, routing, step));
+        let groups = (0..scenario.group.len()).filter(|g| can_serve(&scenario.group[*g], demand, queue, step));
         groups.filter(|g| levers.most[levers.agents(*g, interval)] > 0).min_by(|a, b| {
             let price = |g: usize| levers.cost[levers.agents(g, 0)] / at_once(scenario, g, demand);
             let skills = |g: usize| scenario.group[g].skills.len();

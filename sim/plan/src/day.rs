@@ -16,7 +16,7 @@ use serde_json::json;
 use std::collections::BTreeMap;
 use thiserror::Error;
 use tidegate_core::policy::WholePolicy;
-use tidegate_model::policy::{AgentProfile, Policy};
+use tidegate_model::policy::AgentProfile;
 use tidegate_model::record::{ContactRecord, Exit};
 use tidegate_model::{ClassName, ContactId, Level, QueueName, ReasonName, SkillName, Timestamp};
 use tidegate_sim::calibrate::read::{ReadError, ReadReport, Zone, from_records};
@@ -223,7 +223,7 @@ impl Day {
     /// When peak plans were on. A plan that this policy does not have stays off.
     fn peak_periods(&self, policy: &WholePolicy) -> Vec<PeakPeriod> {
         let period = |(name, from, until): &(ReasonName, Timestamp, Timestamp)| {
-            let plan = policy.peak_plans().iter().find(|plan| ReasonName::of(&plan.name) == *name)?;
+            let plan = policy.peak_plans.iter().find(|plan| ReasonName::of(&plan.name) == *name)?;
             let [from, until] = [from, until].map(|at| at.0.saturating_sub(self.origin.0).min(self.length_ms));
             (from < until).then(|| PeakPeriod::new(&plan.name, span_ms(from), span_ms(until - from)))
         };
@@ -256,13 +256,13 @@ impl Day {
             replications: 100,
             seed: 1,
             demand: self.kinds.iter().enumerate().map(|(i, (kind, contacts))| self.demand(i, kind, contacts)).collect(),
-            group: self.groups(policy.base()),
+            group: self.groups(policy),
             ai: Vec::new(),
             channel: channel.into_iter().collect(),
             peak_periods: self.peak_periods(policy),
             campaigns: Vec::new(),
             pauses: None,
-            plan: self.dated().filter(|_| !policy.base().hours.is_empty()),
+            plan: self.dated().filter(|_| !policy.hours.is_empty()),
             fairness: None,
         }
     }
@@ -270,10 +270,8 @@ impl Day {
     fn demand(&self, place: usize, kind: &Kind, contacts: &[ContactRecord]) -> Demand {
         let (queue, class, weight, skills) = kind;
         let known = |name: Option<&String>, symbol: u64| name.cloned().unwrap_or_else(|| format!("{symbol:x}"));
-        let queue_name =
-            known(self.policy.base().queues.iter().map(|q| &q.name).find(|name| QueueName::of(name) == *queue), queue.0);
-        let class_name =
-            known(self.policy.base().classes.iter().map(|c| &c.name).find(|name| ClassName::of(name) == *class), class.0);
+        let queue_name = known(self.policy.queues.iter().map(|q| &q.name).find(|name| QueueName::of(name) == *queue), queue.0);
+        let class_name = known(self.policy.classes.iter().map(|c| &c.name).find(|name| ClassName::of(name) == *class), class.0);
         let own: Option<&FittedClass> = self.fitted.classes.iter().find(|fitted| fitted.name == queue_by_number(*queue));
         let any = self.fitted.classes.iter().find_map(|class| class.handle.as_ref());
         let handle = own.and_then(|own| own.handle.as_ref()).or(any);
@@ -316,7 +314,7 @@ impl Day {
     }
 
     fn skill_name(&self, skill: SkillName) -> Option<String> {
-        self.policy.base().skills.iter().find(|name| SkillName::of(name) == skill).cloned()
+        self.policy.skills.iter().find(|name| SkillName::of(name) == skill).cloned()
     }
 
     /// Handle times by the hour, from the day's first hour on.
@@ -338,7 +336,7 @@ impl Day {
     }
 
     /// Agents of one profile are a group, each spell between sign-in and sign-out a shift.
-    fn groups(&self, policy: &Policy) -> Vec<Group> {
+    fn groups(&self, policy: &WholePolicy) -> Vec<Group> {
         let mut shifts: BTreeMap<(BTreeMap<String, u8>, u16, i64), Vec<Shift>> = BTreeMap::new();
         for seat in &self.recorded.signed_in {
             let Some(AgentProfile { skills, units, cost_ms, .. }) = self.recorded.agents.get(&seat.seat) else { continue };

@@ -27,18 +27,14 @@ fn tuned(scenario: &Scenario, policy: &WholePolicy, goal: Goal) -> Tuned {
 fn a_bad_order_is_mended_and_a_good_one_left_alone() {
     let (scenario, good) = example("n-model.toml");
     let mut bad = good.clone();
-    bad.base_mut().queues[0].weight_ms = 604_800_000;
-    bad.base_mut().queues[1].weight_ms = 0;
+    bad.queues[0].weight_ms = 604_800_000;
+    bad.queues[1].weight_ms = 0;
     let mended = tuned(&scenario, &bad, Goal::Abandonment);
     let given = mended.finals.policies.iter().find(|policy| policy.name == AS_GIVEN).expect("the given one is compared");
     // Less than the best simple one, which is the first: the given one loses more.
     let more = given.less_first.expect("a difference").abandonment.ci95.expect("an interval");
     assert!(more[0] > 0.0, "{more:?}");
-    assert!(
-        mended.policy.base().queues[1].weight_ms > mended.policy.base().queues[0].weight_ms,
-        "{:?}",
-        mended.policy.base().queues
-    );
+    assert!(mended.policy.queues[1].weight_ms > mended.policy.queues[0].weight_ms, "{:?}", mended.policy.queues);
     assert_eq!(tuned(&scenario, &good, Goal::Abandonment).policy, good);
 }
 

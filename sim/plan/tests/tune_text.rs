@@ -1,7 +1,7 @@
 //! A tuned policy goes back into the file that it came from: numbers change, everything else is the same bytes, and the router
 //! reads what was meant.
 
-use tidegate_core::policy::parse;
+use tidegate_core::policy::WholePolicy;
 use tidegate_model::policy::{ONE_Q16, Selection};
 use tidegate_plan::tune::{Knob, RewriteError, changes, rewrite};
 
@@ -33,7 +33,7 @@ warn_after = "60s"
 
 #[test]
 fn numbers_change_and_the_rest_stays() {
-    let from = parse("shop.toml", FILE).expect("a policy");
+    let from = WholePolicy::parse("shop.toml", FILE).expect("a policy");
     let mut to = from.clone();
     to.selection = Selection::LeastLoaded;
     to.classes[1].head_start = tidegate_model::Millis(90_000);
@@ -59,7 +59,7 @@ fn numbers_change_and_the_rest_stays() {
 
 #[test]
 fn contacts_that_are_late_get_a_step_of_their_own() {
-    let from = parse("shop.toml", FILE).expect("a policy");
+    let from = WholePolicy::parse("shop.toml", FILE).expect("a policy");
     let to = Knob::Late(0, 20_000).set(&from, 9 * 86_400_000);
     let to = Knob::Late(1, 20_000).set(&to, 30_000);
     let text = rewrite("shop.toml", FILE, &to, &[]).expect("written");
@@ -72,13 +72,13 @@ fn contacts_that_are_late_get_a_step_of_their_own() {
 
 #[test]
 fn nothing_changed_is_the_same_file() {
-    let policy = parse("shop.toml", FILE).expect("a policy");
+    let policy = WholePolicy::parse("shop.toml", FILE).expect("a policy");
     assert_eq!(rewrite("shop.toml", FILE, &policy, &[]).expect("written"), FILE);
 }
 
 #[test]
 fn a_policy_that_the_text_cannot_say_is_refused() {
-    let mut other = parse("shop.toml", FILE).expect("a policy");
+    let mut other = WholePolicy::parse("shop.toml", FILE).expect("a policy");
     other.name = "another".to_owned();
     assert!(matches!(rewrite("shop.toml", FILE, &other, &[]), Err(RewriteError::Differs)));
     other.queues[1].steps[0].lasts = Some(tidegate_model::Millis(0));

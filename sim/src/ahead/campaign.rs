@@ -16,7 +16,7 @@ fn serves(snapshot: &Snapshot, campaign: &Campaign, agent: &AgentProfile) -> boo
 
 /// If none of the campaign's agents is ready, one with the skills of its queue's first step.
 fn stand_in(snapshot: &Snapshot, campaign: &Campaign) -> Option<AgentProfile> {
-    let queue = snapshot.policy.base().queues.iter().find(|queue| queue.name == campaign.queue);
+    let queue = snapshot.policy.queues.iter().find(|queue| queue.name == campaign.queue);
     let needs = queue.into_iter().flat_map(|queue| &queue.steps).find_map(|step| step.any_of.first());
     let skills = needs.map(|needs| needs.requires.clone()).unwrap_or_default();
     (campaign_agents(snapshot, campaign) == 0).then_some(AgentProfile { name: String::new(), skills, units: 1, cost_ms: 0 })
@@ -35,7 +35,7 @@ pub fn campaign_queues(snapshot: &Snapshot, campaign: &Campaign) -> Vec<String> 
         let there = Campaign { queue: queue.clone(), ..campaign.clone() };
         *queue == campaign.queue || agents.iter().any(|agent| serves(snapshot, &there, agent))
     };
-    snapshot.policy.base().queues.iter().map(|queue| queue.name.clone()).filter(is_served).collect()
+    snapshot.policy.queues.iter().map(|queue| queue.name.clone()).filter(is_served).collect()
 }
 
 /// The hour with so many `agents` for the campaign, without it as `current` and with it as `proposed`; and what `measure` found in

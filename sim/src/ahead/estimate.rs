@@ -93,7 +93,7 @@ pub(super) struct DrawnQueue {
 impl<'s> Model<'s> {
     pub(super) fn new(snapshot: &'s Snapshot, traffic: &'s Traffic) -> Result<Self, ForecastError> {
         if let Some(name) = traffic.per_hour.keys().find(|name| snapshot.queues.iter().all(|queue| queue.name != **name)) {
-            return Err(unknown_queue("/traffic/per_hour", name, snapshot.policy.base()));
+            return Err(unknown_queue("/traffic/per_hour", name, &snapshot.policy));
         }
         let mut model = Self { queues: Vec::new(), demands: Vec::new(), open: Vec::new(), traffic, shifts: Vec::new() };
         let mut pooled = None;

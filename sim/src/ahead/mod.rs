@@ -27,7 +27,7 @@ use std::collections::BTreeMap;
 use thiserror::Error;
 use tidegate_core::internal::Pacer;
 use tidegate_core::policy::WholePolicy;
-use tidegate_model::policy::{AgentProfile, Policy};
+use tidegate_model::policy::AgentProfile;
 use tidegate_model::{ClassName, Timestamp};
 use variant::Variant;
 
@@ -233,7 +233,7 @@ fn at_most(what: &'static str, found: usize, most: usize) -> Result<(), Forecast
     if found > most { Err(ForecastError::TooLarge { what, found, most }) } else { Ok(()) }
 }
 
-fn unknown_queue(field: &'static str, name: &str, policy: &Policy) -> ForecastError {
+fn unknown_queue(field: &'static str, name: &str, policy: &WholePolicy) -> ForecastError {
     unknown(field, "queue", name, policy.queues.iter().map(|queue| queue.name.as_str()))
 }
 
@@ -252,7 +252,7 @@ pub fn forecast(snapshot: &Snapshot, question: &Question, goes_on: &dyn Fn() -> 
     let mut variants = vec![Variant::new(snapshot, &model, &Proposal::default())?];
     variants.extend(question.proposal.as_ref().map(|proposal| Variant::new(snapshot, &model, proposal)).transpose()?);
     for (name, lasts_ms) in &question.compared_plans_ms {
-        let names = || snapshot.policy.peak_plans().iter().map(|plan| plan.name.as_str());
+        let names = || snapshot.policy.peak_plans.iter().map(|plan| plan.name.as_str());
         if names().all(|known| known != name) {
             return Err(unknown("/compare_peak_plans", "peak plan", name, names()));
         }

@@ -1,7 +1,8 @@
 //! What a look-ahead takes from the stored history: the hours around the same local time on each of the last four weeks' days.
 
 use super::{HORIZON_MS, STEP_MS, Spell};
-use tidegate_model::policy::{AgentProfile, Policy};
+use tidegate_core::policy::WholePolicy;
+use tidegate_model::policy::AgentProfile;
 use tidegate_model::{Millis, Timestamp};
 
 /// How many days back the history is used.
@@ -47,7 +48,7 @@ pub struct Shift {
 /// When local clocks showed the time of `now`, so many days ago.
 ///
 /// The time zone is that of the queue's opening hours, or else of the policy's first ones, or else UTC.
-pub fn same_time(policy: &Policy, queue: Option<&str>, now: Timestamp, days_ago: usize) -> Timestamp {
+pub fn same_time(policy: &WholePolicy, queue: Option<&str>, now: Timestamp, days_ago: usize) -> Timestamp {
     let named = policy.queues.iter().find(|one| Some(one.name.as_str()) == queue).and_then(|queue| queue.hours.as_ref());
     let hours = policy.hours.iter().find(|hours| Some(&hours.name) == named).or(policy.hours.first());
     let offsets = hours.map_or(&[][..], |hours| &hours.offsets[..]);
@@ -82,7 +83,7 @@ mod tests {
                              { name = 'east', zone = 'Asia/Shanghai', open = { mon-fri = '09:00-18:00' } }]";
         let policy = WholePolicy::parse("policy", text).expect("a policy");
         let time = |text: &str| Timestamp(text.parse::<jiff::Timestamp>().expect("a time").as_millisecond() as u64);
-        let ago = |queue, days| same_time(policy.base(), Some(queue), time("2027-03-30T09:00+02:00"), days);
+        let ago = |queue, days| same_time(policy, Some(queue), time("2027-03-30T09:00+02:00"), days);
         assert_eq!([ago("any", 1), ago("any", 7)], [time("2027-03-29T09:00+02:00"), time("2027-03-23T09:00+01:00")]);
         assert_eq!(ago("east", 7), time("2027-03-23T15:00+08:00"));
     }

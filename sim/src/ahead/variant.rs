@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tidegate_core::internal::Pacer;
 use tidegate_core::policy::{PeakAction, WholePolicy};
 use tidegate_model::ClassName;
-use tidegate_model::policy::{AgentProfile, Policy, Queue, Step};
+use tidegate_model::policy::{AgentProfile, Queue, Step};
 
 /// One run of one variant.
 pub(super) struct Played {
@@ -68,10 +68,8 @@ impl Variant {
     /// The queues with steps that depend on a contact's own skills or preferred agents.
     pub(super) fn simplified_queues(&self) -> impl Iterator<Item = String> {
         let policy = self.days[0].setup.policy();
-        let depends = |queue: &&Queue| {
-            policy.routing(&queue.name).steps.values().any(|step| step.preferred_score.is_some() || !step.relax.is_empty())
-        };
-        policy.base().queues.iter().filter(depends).map(|queue| queue.name.clone())
+        let depends = |queue: &&Queue| queue.steps.iter().any(|step| step.preferred_score.is_some() || !step.relax.is_empty());
+        policy.queues.iter().filter(depends).map(|queue| queue.name.clone())
     }
 
     /// One run; none if it was stopped.
@@ -91,11 +89,11 @@ impl Variant {
 impl Day {
     fn new(snapshot: &Snapshot, model: &Model<'_>, proposal: &Proposal, shifts: &[Shift]) -> Result<Self, ForecastError> {
         let policy = proposal.policy.as_ref().unwrap_or(&snapshot.policy);
-        let queues = model.queues.iter().map(|queue| successor(policy.base(), &queue.state.name));
+        let queues = model.queues.iter().map(|queue| successor(policy, &queue.state.name));
         let queues = queues.collect::<Result<Vec<_>, _>>()?;
         let mut staff = snapshot.scheduled.clone().unwrap_or_else(|| shifts::staff(&snapshot.agents, shifts));
         for (name, change) in &proposal.agents {
-            change_staff(&mut staff, policy.base(), name, *change)?;
+            change_staff(&mut staff, policy, name, *change)?;
         }
         let agents = [0, HORIZON_MS].map(|at_ms| staff.iter().filter(|member| member.works_ms.contains(&at_ms)).count());
         at_most("ready agents", agents[0].max(agents[1]), AGENTS_MAX)?;
@@ -106,7 +104,7 @@ impl Day {
         let mut scenario: Scenario = serde_json::from_value(scenario).map_err(|error| invalid(error.to_string()))?;
         let profiles = staff.chunk_by(is_alike).map(|group| group[0].agent.clone());
         scenario.peak_periods = peak_periods(snapshot, proposal, policy, now_ms, model.traffic.accepts)?;
-        let campaigns = snapshot.campaigns.iter().chain(&proposal.campaign).filter_map(|live| resumed(live, policy.base(), now_ms));
+        let campaigns = snapshot.campaigns.iter().chain(&proposal.campaign).filter_map(|live| resumed(live, policy, now_ms));
         scenario.pauses.clone_from(&snapshot.pauses);
         let pacers;
         (scenario.campaigns, pacers) = campaigns.unzip();
@@ -150,7 +148,7 @@ fn decide_backlog(outcome: &mut Stopped, within_ms: u64) {
 }
 
 /// A campaign on the run's clock; none if the policy has no queue for it.
-fn resumed(live: &LiveCampaign, policy: &Policy, now_ms: u64) -> Option<(Campaign, Pacer)> {
+fn resumed(live: &LiveCampaign, policy: &WholePolicy, now_ms: u64) -> Option<(Campaign, Pacer)> {
     let LiveCampaign { mut campaign, mut pacer } = live.clone();
     campaign.queue = successor(policy, &campaign.queue).ok()?.name.clone();
     if campaign.hours.is_empty() {
@@ -167,7 +165,7 @@ fn is_alike(one: &Member, other: &Member) -> bool {
 }
 
 /// The queue of this policy that takes the contacts of the queue `name`.
-fn successor<'p>(policy: &'p Policy, name: &str) -> Result<&'p Queue, ForecastError> {
+fn successor<'p>(policy: &'p WholePolicy, name: &str) -> Result<&'p Queue, ForecastError> {
     let found = policy.queues.iter().find(|queue| queue.name == name || queue.replaces.iter().any(|old| old == name));
     found.ok_or_else(|| ForecastError::Question {
         field: "/proposal/policy",
@@ -183,7 +181,7 @@ fn peak_periods(
     now_ms: u64,
     accepts: f64,
 ) -> Result<Vec<PeakPeriod>, ForecastError> {
-    let names = || policy.peak_plans().iter().map(|plan| plan.name.as_str());
+    let names = || policy.peak_plans.iter().map(|plan| plan.name.as_str());
     if let Some(name) = proposal.peak_plans_ms.keys().find(|name| names().all(|known| known != *name)) {
         return Err(unknown("/proposal/peak_plans", "peak plan", name, names()));
     }
@@ -195,7 +193,7 @@ fn peak_periods(
 }
 
 /// Adds copies of the agents who serve a queue first, or removes some of them, spread evenly.
-fn change_staff(staff: &mut Vec<Member>, policy: &Policy, name: &str, change: i64) -> Result<(), ForecastError> {
+fn change_staff(staff: &mut Vec<Member>, policy: &WholePolicy, name: &str, change: i64) -> Result<(), ForecastError> {
     const FIELD: &str = "/proposal/agents";
     let queue = policy.queues.iter().find(|queue| queue.name == name).ok_or_else(|| unknown_queue(FIELD, name, policy))?;
     let admitted = |step: &Step| -> Vec<usize> {
@@ -234,7 +232,7 @@ fn scenario(
 ) -> Value {
     let (now, length) = (span(now_ms as f64), span((now_ms + HORIZON_MS) as f64));
     let demands = model.demands.iter().enumerate().map(|(d, demand)| {
-        let class = policy.base().classes.iter().map(|class| &class.name).find(|name| ClassName::of(name) == demand.kind.class);
+        let class = policy.classes.iter().map(|class| &class.name).find(|name| ClassName::of(name) == demand.kind.class);
         json!({
             "name": d.to_string(), "queue": queues[demand.queue].name, "class": class, "weight": demand.kind.weight,
             "within": span(model.queues[demand.queue].state.within_ms as f64), "handle": Spread::exponential_seconds(1.0),
@@ -249,7 +247,7 @@ fn scenario(
         json!({ "name": g.to_string(), "staffing": { "shift": [shift] }, "accept": accept })
     });
     // One AI pool without a limit takes what `ai-first` rules divert, and hands back at once what it does not resolve.
-    let ai_first = || policy.peak_plans().iter().flat_map(|plan| &plan.rules).filter(|rule| rule.action == PeakAction::AiFirst);
+    let ai_first = || policy.peak_plans.iter().flat_map(|plan| &plan.rules).filter(|rule| rule.action == PeakAction::AiFirst);
     let diverted =
         model.demands.iter().enumerate().filter(|(_, demand)| ai_first().any(|rule| rule.queue == queues[demand.queue].name));
     let containment: BTreeMap<_, _> = diverted.map(|(d, _)| (d.to_string(), model.traffic.ai_resolves)).collect();

@@ -72,7 +72,7 @@ impl<const PLAIN: bool> Floor<'_, PLAIN> {
         if !PLAIN && !self.takes_trunk(slot, now) {
             return;
         }
-        if !PLAIN && !self.setup.policy.peak_plans().is_empty() {
+        if !PLAIN && !self.setup.policy.peak_plans.is_empty() {
             self.begins_with_plans(slot, now);
         } else if self.setup.pools.is_empty() || !self.bot_takes(slot, now) {
             self.asks(slot, None, now);

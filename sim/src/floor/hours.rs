@@ -13,7 +13,7 @@ const MONDAY: usize = 4;
 /// With `plan.begins` that is a date, and holidays and clock changes apply. Without it, it is `start` on an ordinary Monday.
 pub(super) fn on_run_clock(policy: &WholePolicy, scenario: &Scenario) -> WholePolicy {
     let mut policy = policy.clone();
-    for hours in &mut policy.base_mut().hours {
+    for hours in &mut policy.hours {
         let Some(begins_s) = scenario.plan.as_ref().and_then(|plan| plan.begins).map(|begins| begins.unix_s()) else {
             hours.offsets = vec![(Timestamp(0), scenario.start.seconds() as i32)];
             hours.week.rotate_left(MONDAY);

@@ -17,7 +17,7 @@ pub(super) const OFFERS: usize = 1 << 21;
 impl Setup {
     /// Finds the pools that work only at a peak, and schedules the periods.
     pub(super) fn prepare_peak_plans(&mut self) {
-        let plans = self.policy.peak_plans();
+        let plans = &self.policy.peak_plans;
         let periods = &self.scenario.peak_periods;
         for (demand, setup) in self.scenario.demand.iter().zip(&mut self.demands) {
             let mut rules = plans.iter().flat_map(|plan| &plan.rules).filter(|rule| rule.queue == demand.queue_name());
@@ -25,7 +25,7 @@ impl Setup {
         }
         if !periods.is_empty() {
             // A diverted demand needs lanes in other queues too.
-            self.limits.lanes = self.limits.lanes.saturating_mul(self.policy.base().queues.len() as u32).min(u16::MAX.into());
+            self.limits.lanes = self.limits.lanes.saturating_mul(self.policy.queues.len() as u32).min(u16::MAX.into());
         }
         let starts = periods.iter().enumerate().map(|(i, period)| (period.from.whole_ms(), Change::Peak { period: i as u32 }));
         self.roster.add(starts.filter(|(at, _)| *at < self.length_ms));
@@ -36,7 +36,7 @@ impl Setup {
         let has_pool = |queue: &str| {
             self.scenario.demand.iter().zip(&self.demands).any(|(d, setup)| setup.pool_at_peak && d.queue_name() == queue)
         };
-        let rules = self.policy.peak_plans().iter().flat_map(|plan| &plan.rules);
+        let rules = self.policy.peak_plans.iter().flat_map(|plan| &plan.rules);
         rules
             .filter(move |rule| rule.action == PeakAction::AiFirst && has_pool(&rule.queue))
             .filter_map(|rule| rule.to.as_deref().map(QueueName::of))

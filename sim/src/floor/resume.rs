@@ -10,7 +10,7 @@ use crate::report::Tally;
 use crate::scenario::{Arrivals, Scenario, Spread};
 use crate::workload::Sampler;
 use tidegate_core::internal::Pacer;
-use tidegate_core::policy::{Unavailable, WholePolicy};
+use tidegate_core::policy::WholePolicy;
 use tidegate_matcher::market::Choice;
 use tidegate_model::policy::{AgentProfile, SkipIf};
 use tidegate_model::record::{Passed, Terms};
@@ -122,16 +122,10 @@ impl Setup {
 
 /// Every agent of such a run is ready from the present on, so no contact may skip a step because of the warm-up.
 fn count_signed_in_as_ready(policy: &mut WholePolicy) {
-    for at in 0..policy.base().queues.len() {
-        let name = policy.base().queues[at].name.clone();
-        let mut routing = policy.routing(&name).clone();
-        for step in &mut policy.base_mut().queues[at].steps {
-            if let Some(rules) = routing.steps.get_mut(&step.name).filter(|rules| rules.skip_if == Some(Unavailable::NoReadyAgent))
-            {
-                (step.skip_if, rules.skip_if) = (SkipIf::NoSeat, None);
-            }
+    for step in policy.queues.iter_mut().flat_map(|queue| &mut queue.steps) {
+        if step.skip_if == SkipIf::NoReadyAgent {
+            step.skip_if = SkipIf::NoSeat;
         }
-        policy.set_routing(&name, routing);
     }
 }
 

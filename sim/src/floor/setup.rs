@@ -222,7 +222,7 @@ impl Setup {
     }
 
     pub(super) fn unchecked(scenario: Scenario, policy: WholePolicy) -> Result<Self, SetupError> {
-        let queues = &policy.base().queues;
+        let queues = &policy.queues;
         let demands = (0..scenario.demand.len()).map(|i| demand(&scenario, i)).collect::<Result<Vec<_>, _>>()?;
         let groups = (0..scenario.group.len()).map(|i| group(&scenario, &policy, i)).collect::<Result<Vec<_>, _>>()?;
         let pools = (0..scenario.ai.len()).map(|i| pool(&scenario, i)).collect::<Result<Vec<_>, _>>()?;

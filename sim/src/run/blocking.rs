@@ -3,7 +3,6 @@
 use super::{Figure, Outcome};
 use crate::floor::{DemandOutcome, Replication};
 use serde::Serialize;
-use tidegate_core::ledger::exit_place;
 use tidegate_model::ReasonName;
 use tidegate_model::record::Exit;
 
@@ -23,7 +22,7 @@ impl DemandOutcome {
     /// Calls that found every trunk busy. They are among the contacts and the refused exits, but were never offered.
     pub fn blocked(&self) -> u64 {
         let never_offered = self.counts.contacts.saturating_sub(self.counts.offered + self.contained);
-        never_offered.min(self.counts.exits[exit_place(Exit::Refused(ReasonName::NONE))])
+        never_offered.min(self.counts.exits.of(Exit::Refused(ReasonName::NONE)))
     }
 }
 

@@ -81,7 +81,7 @@ fn told_together(classes: &[String]) -> Vec<Vec<usize>> {
 
 /// The customer class of each demand.
 fn classes(setup: &Setup) -> Vec<String> {
-    let usual = &setup.policy().base().default_class;
+    let usual = &setup.policy().default_class;
     setup.scenario().demand.iter().map(|demand| demand.class.as_ref().unwrap_or(usual).clone()).collect()
 }
 

@@ -207,7 +207,7 @@ impl Outcome {
             let Counts { contacts, offered, served, abandoned, served_within, left_within, wait_ms, .. } = *c;
             fits(&[contacts, offered, served, abandoned, served_within, left_within, wait_ms])
                 && fits(&[c.wait_of_served_ms, c.wait_of_abandoned_ms])
-                && fits(&c.exits)
+                && fits(c.exits.counts())
         };
         let demand = |d: &DemandOutcome| {
             counts(&d.counts)

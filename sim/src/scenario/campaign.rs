@@ -174,10 +174,9 @@ impl Campaign {
 
     /// Whether an agent with these skills may get its calls: at the queue's first step, or at one that skipping leads to.
     pub(crate) fn admits(&self, policy: &WholePolicy, has: impl Fn(&str, Level) -> bool) -> bool {
-        let rules = |step: &Step| policy.routing(&self.queue).steps.get(&step.name).cloned().unwrap_or_default();
-        let steps = policy.base().queues.iter().filter(|queue| queue.name == self.queue).flat_map(|queue| &queue.steps);
-        let decides = |step: &&Step| step.admits(&has) || (step.skip_if == SkipIf::Never && rules(step).skip_if.is_none());
-        steps.filter(|step| rules(step).preferred_score.is_none()).find(decides).is_some_and(|step| step.admits(&has))
+        let steps = policy.queue(&self.queue).into_iter().flat_map(|queue| &queue.steps);
+        let decides = |step: &&Step| step.admits(&has) || step.skip_if == SkipIf::Never;
+        steps.filter(|step| step.preferred_score.is_none()).find(decides).is_some_and(|step| step.admits(&has))
     }
 
     fn check(&self, at: &str, length: Span, faults: &mut Faults<'_>) {
@@ -246,7 +245,7 @@ pub(super) fn check_against(
     policy: &WholePolicy,
     faults: &mut Faults<'_>,
 ) {
-    let queues: Vec<String> = policy.base().queues.iter().map(|queue| queue.name.clone()).collect();
+    let queues: Vec<String> = policy.queues.iter().map(|queue| queue.name.clone()).collect();
     for (i, campaign) in campaigns.iter().enumerate().take(CAMPAIGNS_MAX) {
         let field = format!("{KEY}[{i}].queue");
         let has_agents =

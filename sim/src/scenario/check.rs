@@ -86,8 +86,7 @@ impl Scenario {
     ///
     /// # Errors
     /// Every name that the policy does not know, and every demand that nobody can ever answer.
-    pub fn check_against(&self, whole_policy: &WholePolicy, file: &str, text: &str) -> Result<(), FileFaults> {
-        let policy = whole_policy.base();
+    pub fn check_against(&self, policy: &WholePolicy, file: &str, text: &str) -> Result<(), FileFaults> {
         let mut faults = Faults::new(file, text);
         let known = |names: &[String], name: &String| names.contains(name);
         for (i, group) in self.group.iter().enumerate() {
@@ -109,8 +108,7 @@ impl Scenario {
                 faults.unknown(&format!("demand[{i}].queue"), name, &queues);
                 continue;
             };
-            let routing = whole_policy.routing(name);
-            let can = |group: &Group| (0..queue.steps.len()).any(|step| can_serve(group, demand, queue, routing, step));
+            let can = |group: &Group| (0..queue.steps.len()).any(|step| can_serve(group, demand, queue, step));
             if !self.group.iter().any(can) && !self.wholly_contained(&demand.name) {
                 let problem = format!("no group has the skills and units that queue \"{name}\" and `needs` ask for at any step");
                 faults.add(
@@ -123,8 +121,8 @@ impl Scenario {
         if let Some(goals) = &self.fairness {
             goals.check_against(self, policy, &mut faults);
         }
-        campaign::check_against(&self.campaigns, &self.group, whole_policy, &mut faults);
-        peak_plans::check_against(self, whole_policy, &mut faults);
+        campaign::check_against(&self.campaigns, &self.group, policy, &mut faults);
+        peak_plans::check_against(self, policy, &mut faults);
         faults.done()
     }
 

@@ -13,7 +13,7 @@ use super::quantity::Span;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use tidegate_model::policy::Policy;
+use tidegate_core::policy::WholePolicy;
 
 /// Fairness goals; `simulate` reports whether they were met.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -46,7 +46,7 @@ impl FairnessGoals {
     }
 
     /// Classes must be the policy's, and somebody must come in them.
-    pub(super) fn check_against(&self, scenario: &Scenario, policy: &Policy, faults: &mut Faults<'_>) {
+    pub(super) fn check_against(&self, scenario: &Scenario, policy: &WholePolicy, faults: &mut Faults<'_>) {
         let class = |demand: &super::Demand| demand.class.as_ref().unwrap_or(&policy.default_class).clone();
         let classes: Vec<String> = scenario.demand.iter().map(class).collect();
         for class in self.wait.keys().filter(|class| !classes.contains(class)) {

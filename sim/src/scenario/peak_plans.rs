@@ -55,8 +55,7 @@ pub(super) fn check(periods: &[PeakPeriod], faults: &mut Faults<'_>) {
 
 /// Checks periods against the policy's plans: each names one, and someone can serve what it diverts.
 pub(super) fn check_against(scenario: &Scenario, policy: &WholePolicy, faults: &mut Faults<'_>) {
-    let base = policy.base();
-    let plans = policy.peak_plans();
+    let plans = &policy.peak_plans;
     for (i, period) in scenario.peak_periods.iter().enumerate().take(ROWS_MAX) {
         let field = format!("{KEY}[{i}].name");
         let Some(plan) = plans.iter().find(|plan| plan.name == period.name) else {
@@ -64,18 +63,13 @@ pub(super) fn check_against(scenario: &Scenario, policy: &WholePolicy, faults: &
             continue;
         };
         for rule in &plan.rules {
-            let Some(to) = base.queues.iter().find(|queue| rule.to.as_ref() == Some(&queue.name)) else { continue };
-            let routing = policy.routing(&to.name);
+            let Some(to) = policy.queues.iter().find(|queue| rule.to.as_ref() == Some(&queue.name)) else { continue };
             let stranded = scenario.demand.iter().filter(|demand| demand.queue_name() == rule.queue).find(|demand| {
-                let class = demand.class.as_ref().unwrap_or(&base.default_class);
-                let needs_person = base.classes.iter().any(|c| c.name == *class && (c.people_only || c.direct));
+                let class = demand.class.as_ref().unwrap_or(&policy.default_class);
+                let needs_person = policy.classes.iter().any(|c| c.name == *class && (c.people_only || c.direct));
                 let has_pool = scenario.ai.iter().any(|pool| pool.containment.contains_key(&demand.name));
                 let stays = rule.action == PeakAction::AiFirst && (has_pool || needs_person || !demand.needs.is_empty());
-                !stays
-                    && !scenario
-                        .group
-                        .iter()
-                        .any(|group| (0..to.steps.len()).any(|step| can_serve(group, demand, to, routing, step)))
+                !stays && !scenario.group.iter().any(|group| (0..to.steps.len()).any(|step| can_serve(group, demand, to, step)))
             });
             if let Some(demand) = stranded {
                 let problem = format!("no group can serve demand \"{}\" in queue \"{}\"", demand.name, to.name);

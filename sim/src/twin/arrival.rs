@@ -13,18 +13,17 @@ use tidegate_model::{CommandId, QueueName, ReasonName, SkillName};
 
 /// `arrival` is the entry by which `machine` has just come. O(seats × skills).
 pub(super) fn retell(machine: &Tenant, arrival: &Entry<'_>, witness: &mut dyn Witness) {
-    let Some((whole, hash)) = machine.whole_policy().zip(machine.policy_hash()) else { return };
-    let policy = whole.base();
+    let Some((policy, hash)) = machine.policy().zip(machine.policy_hash()) else { return };
     let mut tell = |input: Input<'_>, output: Option<Output>| {
         let entry = Entry { input, ..*arrival };
         witness.entry(&entry);
         output.into_iter().for_each(|output| witness.output(&entry, &output));
     };
     tell(
-        Input::Admin(Admin::Policy { hash, plan: &whole.encode(whole.required_version()) }),
+        Input::Admin(Admin::Policy { hash, plan: &policy.encode(policy.required_version()) }),
         Some(Output::PolicyActive { hash, steps_remapped: 0 }),
     );
-    for plan in whole.peak_plans() {
+    for plan in &policy.peak_plans {
         if let Some(until) = machine.peak_plan_until(&plan.name).filter(|until| *until > arrival.at) {
             tell(Input::Admin(Admin::PeakPlan { name: ReasonName::of(&plan.name), lasts: until.since(arrival.at) }), None);
         }

@@ -59,7 +59,7 @@ impl Desk {
         let mut desk = Self { tenant, watch: Watch::default(), now, entries, offers: BTreeMap::new(), claims: BTreeMap::new() };
         let account = AccountProfile::new("inbox", Delivery::View);
         desk.handle(Input::Admin(Admin::Account { account: AccountId(1), profile: &payload::account(&account) }));
-        let plan = policy::encode(&policy::parse("p.toml", POLICY).expect("a policy"));
+        let plan = policy::WholePolicy::parse("p.toml", POLICY).expect("a policy").encode(1);
         desk.handle(Input::Admin(Admin::Policy { hash: [1; 32], plan: &plan }));
         desk.handle(Input::Admin(Admin::Version(SEM_VERSION)));
         for (seat, skills) in [(MACHINE, vec![Requirement { skill: "ai".into(), level: Level(10) }]), (PERSON, Vec::new())] {

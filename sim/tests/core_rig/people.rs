@@ -1,4 +1,4 @@
-//! The people of a tenant: customers and agents (`tidegate_core::rig`), their connections with the cell, their desks.
+//! The people of a tenant: customers and agents (`tidegate_harness::audit`), their connections with the cell, their desks.
 //!
 //! A connection sends one request at a time and again until it is answered; the answer may be lost, and then the same request comes twice. A
 //! desk knows what it was told, in the order of the log: whatever is older than its newest word is left aside, whoever says it, and
@@ -6,7 +6,7 @@
 
 use crate::core_rig::setting::Floor;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use tidegate_core::rig::Rig;
+use tidegate_harness::audit::Rig;
 use tidegate_model::codec;
 use tidegate_model::input::Input;
 use tidegate_model::output::{Outcome, Presence, SeatNotice};

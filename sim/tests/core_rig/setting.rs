@@ -5,7 +5,7 @@
 
 use std::sync::OnceLock;
 use tidegate_core::policy;
-use tidegate_core::rig::{Mischief, RigConfig};
+use tidegate_harness::audit::{Mischief, RigConfig};
 use tidegate_journal::rng::SplitMix64;
 use tidegate_model::input::Admin;
 use tidegate_model::limits::Limits;
@@ -151,8 +151,9 @@ fn plans() -> &'static [Vec<u8>; POLICIES as usize] {
     static PLANS: OnceLock<[Vec<u8>; POLICIES as usize]> = OnceLock::new();
     PLANS.get_or_init(|| {
         [ONE_STEP, STEPS, RULES].map(|text| {
-            let policy = policy::parse("core_rig.toml", text).unwrap_or_else(|fault| panic!("the rig's policy: {fault}"));
-            policy::encode(&policy)
+            let policy =
+                policy::WholePolicy::parse("core_rig.toml", text).unwrap_or_else(|fault| panic!("the rig's policy: {fault}"));
+            policy.encode(1)
         })
     })
 }

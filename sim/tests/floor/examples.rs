@@ -33,7 +33,8 @@ fn every_scenario_accounts_for_every_contact() {
                 assert_eq!(counts.contacts, counts.exits.iter().sum::<u64>(), "{name}, {}: an exit is missing", named.name);
                 // What was contained never asked for a person.
                 assert_eq!(counts.contacts, counts.offered + demand.contained, "{name}, {}", named.name);
-                let timed_out = counts.exits[4] + counts.exits[6] + counts.exits[7];
+                let timed_out =
+                    ["timed_out", "callback_not_reached", "refused"].map(|exit| counts.exits.get(exit)).iter().sum::<u64>();
                 assert_eq!(counts.offered, counts.served + counts.abandoned + timed_out, "{name}, {}", named.name);
                 if setup.scenario().at_end == tidegate_sim::scenario::AtEnd::Finish {
                     assert_eq!(demand.open, 0, "{name}, {}: somebody was left behind", named.name);

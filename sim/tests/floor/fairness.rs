@@ -106,7 +106,7 @@ fn waits_stand_by_class_and_goals_are_held_or_not() {
 fn a_goal_of_nobody_is_told_at_its_place() {
     let told = |goals: &str| {
         let text = format!("policy_text = '''\n{CLASSES}'''\n{}", of_classes(goals));
-        let policy = tidegate_core::policy::parse("policy", CLASSES).expect("a policy");
+        let policy = tidegate_core::policy::WholePolicy::parse("policy", CLASSES).expect("a policy");
         let checked = parse("test.toml", &text).and_then(|scenario| scenario.check_against(&policy, "test.toml", &text));
         checked.expect_err("a fault").to_string()
     };

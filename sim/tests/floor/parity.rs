@@ -699,7 +699,8 @@ fn later_turns_wait_for_their_assignee_alike() {
 fn another_wait_for_the_assignee_would_be_seen() {
     let setup = with_turns(POLICY, SCENARIO);
     let mut other = setup.policy().clone();
-    other.set_async_queue("sales", other.async_queue("sales").map(|queue| queue.with_assignee_wait(Some(Millis(69_000)))));
+    let sales = other.queue_mut("sales").and_then(|queue| queue.asynchronous.as_mut()).expect("an asynchronous queue");
+    sales.assignee_wait = Some(Millis(69_000));
     let (differences, decisions) = compare_under(&setup, &other.encode(SEM_VERSION));
     assert!(differences > 0, "a wait of 69 s instead of 70 s changed none of {decisions} decisions");
 }
@@ -749,7 +750,7 @@ fn every_dialling_decision_is_the_tenants() {
         assert!(outcomes[0].abandoned > 0 && outcomes.iter().all(|outcome| outcome.attempts > 200), "{outcomes:?}");
         let mut policy = setup.policy().clone();
         assert_eq!(compare_under(&setup, &policy.encode(SEM_VERSION)).0, 0);
-        policy.set_outbound_reserve("sales", 1);
+        policy.queue_mut("sales").expect("a queue").outbound_reserve = 1;
         assert!(compare_under(&setup, &policy.encode(SEM_VERSION)).0 > 0, "another reserve went unnoticed");
     }
 }

@@ -5,8 +5,8 @@
 //! swapped on the way. `TIDEGATE_SEED` replays a seed, `TIDEGATE_NIGHTLY=1` raises the counts.
 
 use std::collections::BTreeMap;
-use tidegate_core::rig::{OTHER_POLICY, Rig, RigConfig};
 use tidegate_core::{Digests, Guard, Ledger, Tenant};
+use tidegate_harness::audit::{OTHER_POLICY, Rig, RigConfig};
 use tidegate_model::codec;
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::limits::Limits;

@@ -70,19 +70,19 @@ impl ActivePolicy {
     /// The queue that has a name, or that replaces the one that had it.
     pub(crate) fn queue_named(&self, name: &str) -> Option<&Queue> {
         let named = |name: &str| self.queues.iter().find(|queue| queue.name == name);
-        let heir = self.policy.base().queues.iter().find(|queue| queue.replaces.iter().any(|old| old == name));
+        let heir = self.policy.queues.iter().find(|queue| queue.replaces.iter().any(|old| old == name));
         named(name).or_else(|| named(&heir?.name))
     }
 
     /// The queue of a forecast's series, which is called `queue/channel` if the queue has several channels.
     pub(crate) fn queue_of(&self, series: &str, channel: &str) -> Option<&Queue> {
-        let name = if series.is_empty() { &self.policy.base().default_queue } else { series };
+        let name = if series.is_empty() { &self.policy.default_queue } else { series };
         self.queue_named(name).or_else(|| self.queue_named(name.rsplit_once('/').filter(|_| !channel.is_empty())?.0))
     }
 
     /// How many of a queue's contacts the router gives somebody at once; `None` if they cannot serve it.
     pub(crate) fn at_once(&self, queue: &Queue, skills: &BTreeMap<String, u8>, units: u16) -> Option<u16> {
-        let rules = self.policy.base().queues.iter().find(|rules| rules.name == queue.name)?;
+        let rules = self.policy.queues.iter().find(|rules| rules.name == queue.name)?;
         let has = |skill: &str, level: u8| skills.get(skill).is_some_and(|own| *own >= level);
         let serves = rules.steps.iter().any(|step| step.admits(|skill, level| has(skill, level.0)));
         let most = if rules.exclusive { 1 } else { rules.per_agent_max.unwrap_or(u16::MAX) };

@@ -88,7 +88,7 @@ impl Centre for FakeCentre {
     fn policy(&self) -> Result<ActivePolicy> {
         let contents = self.lock();
         let policy = WholePolicy::parse("policy.toml", &contents.policy).expect("a valid policy");
-        let names = policy.base().queues.iter().map(|queue| queue.name.clone());
+        let names = policy.queues.iter().map(|queue| queue.name.clone());
         let within_ms = |name: &String| contents.within_ms.get(name).copied().unwrap_or(20_000);
         let queues =
             names.map(|name| Queue { within_ms: within_ms(&name), name, weight: 1, mail_within_ms: None, percent: 80 }).collect();

@@ -44,8 +44,10 @@ pub async fn node(args: &Demo, plan: &Plan, file: &Path, since_ms: u64) -> Resul
     let mut floor = floor_config(args, plan, None, None)?;
     let name = file.file_stem().unwrap_or_default().to_string_lossy();
     let clock = ClockMode::Scaled { start: log_time(since_ms, plan.speed), speed: plan.speed };
-    floor.cells =
-        floor.cells.into_iter().map(|node| node.with_name(name.to_string()).map_cell(|cell| cell.with_clock(clock))).collect();
+    for node in &mut floor.cells {
+        node.name = name.to_string();
+        node.cell.clock = clock;
+    }
     (floor.listen, floor.secret, floor.admins) = (checked.listen, membership.secret.clone(), checked.tokens);
     floor.cluster = Some(membership);
     std::fs::create_dir_all(&checked.data_dir)

@@ -38,10 +38,9 @@ use std::time::Duration;
 use tidegate_model::limits::Limits;
 use tidegate_model::{TenantId, Timestamp};
 use tidegate_router::auth::Role;
-use tidegate_router::cell::Retain;
-use tidegate_router::internal::{CellBuilder, NodeBuilder};
+use tidegate_router::cell::{CellConfig, Retain};
 use tidegate_router::log_time::ClockMode;
-use tidegate_router::node::{PolicyText, TenantConfig};
+use tidegate_router::node::{NodeConfig, PolicyText, TenantConfig};
 use tidegate_server::Account;
 use tidegate_server::Server;
 use tidegate_server::channels::Accounts;
@@ -178,12 +177,14 @@ fn floor_config(args: &Demo, plan: &Plan, viewer: Option<&str>, line: Option<tid
     for shift in &plan.script.shifts {
         agents.entry(shift.seat).or_insert_with(|| shift.profile.clone());
     }
-    let cell = CellBuilder::default()
-        .with_clock(ClockMode::Scaled { start: START, speed: plan.speed })
+    let cell = CellConfig {
+        clock: ClockMode::Scaled { start: START, speed: plan.speed },
         // The whole log is replayed in the twin at the end: nothing of it may be given back.
-        .with_retain(Retain::All)
-        .with_keep_decisions(true)
-        .with_segment_bytes(16 << 20);
+        retain: Retain::All,
+        keep_decisions: true,
+        segment_bytes: 16 << 20,
+        ..CellConfig::default()
+    };
     let tenant = TenantConfig {
         id: TENANT,
         limits: Limits::SMALL,
@@ -191,7 +192,7 @@ fn floor_config(args: &Demo, plan: &Plan, viewer: Option<&str>, line: Option<tid
         policy: Some(PolicyText { file: bank::POLICY_FILE.into(), text: bank::POLICY_TEXT.into() }),
         agents: agents.into_iter().collect(),
     };
-    let node = NodeBuilder::new("demo".into(), cell, vec![tenant]);
+    let node = NodeConfig::new("demo".into(), cell, vec![tenant]);
     let mut accounts = Accounts::default();
     accounts.put::<Web>(
         Account { tenant: TENANT, account: customer::account(line.is_some()), name: customer::INBOX.into() },
@@ -266,8 +267,8 @@ async fn show(floor: &Server, progress: &ProgressBar, histories: &Histories, clo
     let counts = [
         (lang.say("waiting", "排队"), ledger.waiting + ledger.in_offer),
         (lang.say("with an agent", "接待中"), ledger.in_service),
-        (lang.say("handled", "已完成"), ledger.exits[0]),
-        (lang.say("abandoned", "已放弃"), ledger.exits[1]),
+        (lang.say("handled", "已完成"), ledger.exits.get("served")),
+        (lang.say("abandoned", "已放弃"), ledger.exits.get("abandoned_waiting")),
     ];
     let line = format!("{}  {}", clock.time_of_day(lang), counts.map(|(name, count)| format!("{name} {count}")).join("  "));
     if !progress.is_hidden() {

@@ -14,8 +14,8 @@ use std::io::Write as _;
 use tidegate_core::explain::Explanation;
 use tidegate_journal::RealDisk;
 use tidegate_model::TenantId;
-use tidegate_router::cell::{Ask, ExplainError, tenants_of_log};
-use tidegate_router::internal::explanation_with_levels;
+use tidegate_router::cell::{Ask, ExplainError, explain_log, tenants_of_log};
+use tidegate_router::explain::ContactExplanation;
 
 pub fn run(args: &Explain, lang: Lang) -> Result<(), Failure> {
     let shown = args.dir.display();
@@ -34,18 +34,17 @@ pub fn run(args: &Explain, lang: Lang) -> Result<(), Failure> {
         None => only_tenant(disk.clone())?,
     };
     let ask = Ask { tenant, contact: args.contact, rows: args.rows as usize };
-    let whole = tidegate_router::internal::explain_log_whole(disk, &ask).map_err(|error| match error {
+    let explained = explain_log(disk, &ask).map_err(|error| match error {
         ExplainError::UnknownContact { .. } | ExplainError::UnknownTenant { .. } | ExplainError::Forgotten { .. } => {
             Failure::Input(anyhow!("{shown}: {error}"))
         }
         error => Failure::Check(anyhow::Error::new(error).context(format!("{shown} cannot be explained"))),
     })?;
-    let explained = &whole.explained;
     if args.json {
-        let value = serde_json::to_value(explanation_with_levels(tenant, &whole)).context("an explanation is JSON")?;
+        let value = serde_json::to_value(ContactExplanation::new(tenant, &explained)).context("an explanation is JSON")?;
         print_json(&value)?;
     } else {
-        let told = text::tell(tenant, &explained.story, &whole.levels, explained.is_whole, lang);
+        let told = text::tell(tenant, &explained.story, &explained.levels, explained.is_whole, lang);
         heard(std::io::stdout().lock().write_all(told.as_bytes()))?;
     }
     let differs = |look: &&Explanation| look.record.is_some_and(|record| !look.agrees(&record));

@@ -75,7 +75,7 @@ impl Setup {
         let access = agents.iter().map(|agent| (agent.seat, tenant.seat_access(agent.seat))).filter(|(_, access)| !access.disabled);
         let ids = access.map(|(seat, access)| (seat, person_id(seat, access.removals))).collect();
         Some(Self {
-            policy: tenant.whole_policy()?.clone(),
+            policy: tenant.policy()?.clone(),
             peak_plans_until: plans
                 .iter()
                 .filter_map(|plan| Some((plan.name.clone(), tenant.peak_plan_until(&plan.name)?)))
@@ -119,7 +119,7 @@ impl Copied {
                 return Err(Problem::of("limit-reached", format!("a forecast takes at most {CONTACTS_MAX} open contacts")));
             }
         }
-        let queues = || setup.policy.base().queues.iter().map(|queue| QueueName::of(&queue.name));
+        let queues = || setup.policy.queues.iter().map(|queue| QueueName::of(&queue.name));
         let history = node
             .live()
             .tallies()
@@ -151,7 +151,7 @@ impl Copied {
     /// The stored history up to where the node's memory begins, or the database is still behind.
     pub(super) fn wanted(&self, cache: &Cache) -> Wanted {
         let until = self.since(true).min(self.now.before(cache.lag(self.now)));
-        Wanted::new(self.setup.policy.base(), self.real(self.now), self.real(until))
+        Wanted::new(&self.setup.policy, self.real(self.now), self.real(until))
     }
 
     pub(super) fn snapshot(self, past: &Past, schedule: Option<&WorkingPeriods>, pauses: Option<Pauses>) -> Snapshot {
@@ -166,22 +166,22 @@ impl Copied {
         let mut samples: HashMap<QueueName, Vec<&StaySample>> = HashMap::new();
         past.samples().for_each(|sample| samples.entry(sample.queue).or_default().push(sample));
         let sampled = |queue: &str| samples.get(&QueueName::of(queue)).map_or(&[][..], Vec::as_slice);
-        let names = setup.policy.base().queues.iter().map(|queue| &queue.name);
+        let names = setup.policy.queues.iter().map(|queue| &queue.name);
         let patient: Patient = names.flat_map(|queue| self.patient(queue, sampled(queue), past)).collect();
-        let queues = setup.policy.base().queues.iter().enumerate();
+        let queues = setup.policy.queues.iter().enumerate();
         let within_ms = |at: usize| self.within.get(at).copied().unwrap_or(tidegate_model::policy::Target::default().within).0;
         let mut queues: Vec<_> = queues.map(|(at, queue)| self.ended(&queue.name, within_ms(at), since, &ai, &patient)).collect();
         for queue in &mut queues {
             self.add_stored(queue, sampled(&queue.name), past, &patient);
         }
         self.add_open(&mut queues, &people, &ai, past, &patient);
-        let is_entrance = |name: &str| name == setup.policy.base().default_queue || setup.entrances.contains(&QueueName::of(name));
-        diverted::give_back(&mut queues, setup.policy.peak_plans(), &self.periods, *now, is_entrance);
+        let is_entrance = |name: &str| name == setup.policy.default_queue || setup.entrances.contains(&QueueName::of(name));
+        diverted::give_back(&mut queues, &setup.policy.peak_plans, &self.periods, *now, is_entrance);
         let roster: Vec<&AgentView> = setup.agents.iter().filter(|agent| !is_ai(agent)).collect();
         let roster: Vec<_> = roster.iter().map(|agent| agent.seat).zip(self.profiles(&roster)).collect();
         Snapshot {
             now: self.real(*now),
-            shifts: past.shifts(setup.policy.base(), self.real(*now), &roster),
+            shifts: past.shifts(&setup.policy, self.real(*now), &roster),
             scheduled: schedule.map(|schedule| self.scheduled(schedule, &roster, &people, pauses.is_some())),
             pauses: schedule.and(pauses),
             observed_ms: now.since(since).0,
@@ -230,7 +230,8 @@ impl Copied {
 
     /// The accounts whose contacts nobody waits on the line for in this queue: e-mail, tasks, tickets and asynchronous conversations.
     fn patient(&self, name: &str, samples: &[&StaySample], past: &Past) -> Vec<(QueueName, AccountId)> {
-        let (queue, policy) = (QueueName::of(name), self.setup.policy.base());
+        let queue = QueueName::of(name);
+        let policy = &self.setup.policy;
         let (recent, channels) = (self.recent.queues.get(&queue), past.scope.as_ref().map(|scope| &scope.channels));
         // Tickets have no stays, so a queue with a sample has other work too.
         let is_entered = !samples.is_empty() || name == policy.default_queue || self.setup.entrances.contains(&queue);
@@ -248,7 +249,7 @@ impl Copied {
             Some(Some("voice")) => false,
             // A customer can also end an asynchronous chat.
             _ => {
-                self.setup.policy.async_queue(name).is_some()
+                self.setup.policy.queue(name).is_some_and(|queue| queue.asynchronous.is_some())
                     && lately == 0
                     && abandoned.get(account).is_none_or(|count| *count == 0)
             }
@@ -270,7 +271,7 @@ impl Copied {
         };
         let live = samples.iter().filter(|sample| kind(sample).can_abandon);
         queue.stored = Stored {
-            days: past.days(self.setup.policy.base(), &queue.name, now),
+            days: past.days(&self.setup.policy, &queue.name, now),
             waits: live.filter_map(|sample| Some(spell(sample, sample.wait?, sample.has_abandoned))).collect(),
             work: samples.iter().filter_map(|sample| Some(spell(sample, sample.handle_time?, true))).collect(),
         };
@@ -280,7 +281,7 @@ impl Copied {
     }
 
     fn profiles(&self, agents: &[&AgentView]) -> Vec<AgentProfile> {
-        let names = self.setup.policy.base().skills.iter().chain(&self.setup.names);
+        let names = self.setup.policy.skills.iter().chain(&self.setup.names);
         let names: HashMap<SkillName, &String> = names.map(|name| (SkillName::of(name), name)).collect();
         let profile = |agent: &&AgentView| {
             let skills = agent.skills.iter();

@@ -135,7 +135,7 @@ mod tests {
     fn arrivals(backup: QueueState, periods: &[Period], is_entrance: bool) -> [usize; 2] {
         let policy = WholePolicy::parse("policy", POLICY).expect("a valid policy");
         let mut queues = [queue("orders", &[(10, 600, 3_600)]), backup];
-        give_back(&mut queues, policy.peak_plans(), periods, NOW, |_| is_entrance);
+        give_back(&mut queues, &policy.peak_plans, periods, NOW, |_| is_entrance);
         queues.map(|queue| queue.waits.spells.len())
     }
 

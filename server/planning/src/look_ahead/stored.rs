@@ -7,9 +7,10 @@ use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
+use tidegate_core::policy::WholePolicy;
 use tidegate_history::internal::{ReadyMinutes, SlotTraffic, StaySample, TrafficScope, ready_minutes, slot_traffic, traffic_scope};
 use tidegate_history::{Error, History};
-use tidegate_model::policy::{AgentProfile, Policy};
+use tidegate_model::policy::AgentProfile;
 use tidegate_model::{Millis, QueueName, SeatId, TenantId, Timestamp};
 use tidegate_sim::internal::ahead::{SLOT_MS, SLOTS, STORED_DAYS, Shift, Slot, same_time, shift_times, window_start};
 
@@ -44,13 +45,13 @@ pub(super) struct Wanted {
     hours: BTreeSet<Timestamp>,
 }
 
-fn slots(policy: &Policy, queue: Option<&str>, now: Timestamp, days_ago: usize) -> impl Iterator<Item = Timestamp> + use<> {
+fn slots(policy: &WholePolicy, queue: Option<&str>, now: Timestamp, days_ago: usize) -> impl Iterator<Item = Timestamp> + use<> {
     let start = window_start(same_time(policy, queue, now, days_ago));
     (0..SLOTS as u64).map(move |slot| start + Millis(slot * SLOT_MS))
 }
 
 /// This time one week ago, two weeks ago and so on.
-fn weeks(policy: &Policy, now: Timestamp) -> impl Iterator<Item = Timestamp> {
+fn weeks(policy: &WholePolicy, now: Timestamp) -> impl Iterator<Item = Timestamp> {
     (7..=STORED_DAYS).step_by(7).map(move |days_ago| same_time(policy, None, now, days_ago))
 }
 
@@ -60,7 +61,7 @@ fn hour_of(at: Timestamp) -> Timestamp {
 
 impl Wanted {
     /// The slots that end by `until`.
-    pub(super) fn new(policy: &Policy, now: Timestamp, until: Timestamp) -> Self {
+    pub(super) fn new(policy: &WholePolicy, now: Timestamp, until: Timestamp) -> Self {
         let zones: BTreeMap<_, &str> = policy.queues.iter().map(|queue| (&queue.hours, queue.name.as_str())).collect();
         let mut days: Vec<usize> = (0..=STORED_DAYS).collect();
         days.sort_by_key(|days_ago| days_ago % 7 != 0);
@@ -135,7 +136,7 @@ impl Past {
     }
 
     /// A queue's arrivals, by day from today back.
-    pub(super) fn days(&self, policy: &Policy, queue: &str, now: Timestamp) -> Vec<Vec<Slot>> {
+    pub(super) fn days(&self, policy: &WholePolicy, queue: &str, now: Timestamp) -> Vec<Vec<Slot>> {
         let name = QueueName::of(queue);
         let counted =
             |slot: &Arc<SlotTraffic>| Slot { contacts: slot.contacts.get(&name).copied().unwrap_or(0).into(), share: slot.share };
@@ -149,7 +150,7 @@ impl Past {
     }
 
     /// The people who worked in this hour of each earlier week, as far as they are still on the roster.
-    pub(super) fn shifts(&self, policy: &Policy, now: Timestamp, roster: &[(SeatId, AgentProfile)]) -> Vec<Vec<Shift>> {
+    pub(super) fn shifts(&self, policy: &WholePolicy, now: Timestamp, roster: &[(SeatId, AgentProfile)]) -> Vec<Vec<Shift>> {
         let week = |at: Timestamp| {
             let times = shift_times(at);
             let hours = times.iter().map(|time| self.hours.get(&hour_of(*time))?.as_deref()).collect::<Option<Vec<_>>>()?;

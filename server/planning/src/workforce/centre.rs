@@ -42,7 +42,7 @@ struct Names(HashMap<u64, String>);
 impl Names {
     fn of(machine: &Tenant) -> Self {
         let declared =
-            machine.base_policy().into_iter().flat_map(|policy| policy.queues.iter().map(|it| &it.name).chain(&policy.skills));
+            machine.policy().into_iter().flat_map(|policy| policy.queues.iter().map(|it| &it.name).chain(&policy.skills));
         let kept = machine.kept_names().map(|(symbol, name)| (symbol, name.to_owned()));
         Self(declared.map(|name| (symbol(name), name.clone())).chain(kept).collect())
     }
@@ -220,7 +220,7 @@ impl NodeCentre {
 impl Centre for NodeCentre {
     fn zone(&self) -> Result<Option<String>> {
         let found = self.query(|machine| {
-            let policy = machine.base_policy().filter(|policy| !policy.hours.is_empty())?;
+            let policy = machine.policy().filter(|policy| !policy.hours.is_empty())?;
             let hours = policy.queues.iter().find(|queue| queue.name == policy.default_queue).and_then(|queue| queue.hours.clone());
             Some((machine.policy_hash()?, hours))
         })?;
@@ -231,7 +231,7 @@ impl Centre for NodeCentre {
         let found = self.query(|machine| {
             let until = |name: &String| Some((name.clone(), machine.peak_plan_until(name)?.shifted(machine.clock_offset_ms())));
             let plans: Vec<_> = machine.peak_plans().iter().filter_map(|plan| until(&plan.name)).collect();
-            Some((machine.policy_hash()?, machine.whole_policy()?.clone(), plans, machine.accounts()))
+            Some((machine.policy_hash()?, machine.policy()?.clone(), plans, machine.accounts()))
         })?;
         let none =
             || Error::refused(text("The tenant has no routing policy. Activate one first.", "租户尚无路由策略，请先启用策略。"));
@@ -253,7 +253,7 @@ impl Centre for NodeCentre {
             let mail_within_ms = mail_targets.get(&own).map(|within| within.0.cast_signed());
             Queue { name: name.clone(), weight: median as u16, within_ms: within.0.cast_signed(), mail_within_ms, percent }
         };
-        let queues = policy.base().queues.iter().map(|one| queue(&one.name)).collect();
+        let queues = policy.queues.iter().map(|one| queue(&one.name)).collect();
         let on = plans.into_iter().filter(|(_, until)| now < *until).map(|(name, until)| (name, until.0.cast_signed()));
         Ok(ActivePolicy { text: file.to_string(), policy, queues, peak_plans_until_ms: on.collect() })
     }

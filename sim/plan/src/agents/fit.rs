@@ -286,7 +286,6 @@ impl<'a> Fit<'a> {
         let mut policy = policy(&self.policy_text, &slow_down)?;
         // A queue that the fitted days did not have is routed like the largest one.
         for name in scenario.demand.iter().map(|demand| demand.queue_name()) {
-            let policy = policy.base_mut();
             if !policy.queues.iter().any(|queue| queue.name == name) {
                 let mut queue = policy.queues[0].clone();
                 name.clone_into(&mut queue.name);

@@ -47,9 +47,8 @@ impl Desk {
 /// The groups that can take a demand at the earliest step at which anybody can.
 fn own_groups(setup: &Setup, demand: &Demand) -> Vec<bool> {
     let groups = &setup.scenario().group;
-    let queue = setup.policy().base().queues.iter().find(|queue| queue.name == demand.queue_name());
+    let queue = setup.policy().queues.iter().find(|queue| queue.name == demand.queue_name());
     let Some(queue) = queue else { return vec![false; groups.len()] };
-    let routing = setup.policy().routing(&queue.name);
-    let at = |step: usize| groups.iter().map(|group| can_serve(group, demand, queue, routing, step)).collect::<Vec<bool>>();
+    let at = |step: usize| groups.iter().map(|group| can_serve(group, demand, queue, step)).collect::<Vec<bool>>();
     (0..queue.steps.len()).map(at).find(|own| own.contains(&true)).unwrap_or_else(|| vec![false; groups.len()])
 }

@@ -276,7 +276,7 @@ fn able(trial: &Trial<'_>, demand: &Demand) -> Vec<usize> {
             if !soon.is_empty() && 2.0 * waited_ms > demand.within.unwrap_or(scenario.within).ms() {
                 break;
             }
-            let may = |g: &usize| can_serve(&scenario.group[*g], demand, queue, policy.routing(&queue.name), at);
+            let may = |g: &usize| can_serve(&scenario.group[*g], demand, queue, at);
             soon.extend((0..scenario.group.len()).filter(may));
             waited_ms += step.lasts.map_or(f64::INFINITY, |lasts| lasts.0 as f64);
         }

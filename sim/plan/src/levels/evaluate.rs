@@ -7,7 +7,7 @@ use crate::agents::{FITTED_DAYS, Fit};
 use crate::backtest::BacktestError;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
-use tidegate_core::internal::{AgentLevels, LevelledAgent, set_agent_levels};
+use tidegate_core::internal::{AgentLevels, LevelledAgent};
 use tidegate_model::name::{mix, symbol};
 use tidegate_sim::calibrate::scenario::ScenarioError;
 use tidegate_sim::calibrate::{DayNumber, History};
@@ -110,7 +110,7 @@ fn by_seat(levels: &Levels, setup: &Setup) -> AgentLevels {
             std::iter::repeat_n(&group.name, group.staffing.shift.iter().map(|shift| shift.agents as usize).sum())
         });
     for (seat, agent) in (1..).zip(shifts) {
-        for queue in &setup.policy().base().queues {
+        for queue in &setup.policy().queues {
             let level = levels.of(&queue.name, agent);
             if level != 0 {
                 seats.queues.entry(queue.name.clone()).or_default().insert(LevelledAgent { seat, removals: 0 }, level);
@@ -246,7 +246,7 @@ impl<'a> Simulator<'a> {
 
 fn play_day(setup: &Setup, levels: &Levels, seed: u64, replications: u64) -> Result<Totals, BacktestError> {
     let mut policy = setup.policy().clone();
-    set_agent_levels(&mut policy, by_seat(levels, setup));
+    policy.agent_levels = by_seat(levels, setup);
     let scenario = setup.scenario();
     let setup = Setup::with_policy(setup.scenario().clone(), &scenario.name, "", policy)?;
     let mut totals = Totals::default();

@@ -22,7 +22,7 @@ pub(super) fn stands_in(scenario: &Scenario, policy: &WholePolicy) -> Vec<Vec<us
 fn given(scenario: &Scenario, policy: &WholePolicy, group: &Group) -> Vec<bool> {
     let of = |demand: &Demand| {
         let steps = queues(demand, policy).flat_map(|queue| (0..queue.steps.len()).map(move |step| (queue, step)));
-        steps.map(|(queue, step)| can_serve(group, demand, queue, policy.routing(&queue.name), step)).collect::<Vec<_>>()
+        steps.map(|(queue, step)| can_serve(group, demand, queue, step)).collect::<Vec<_>>()
     };
     scenario.demand.iter().flat_map(of).collect()
 }

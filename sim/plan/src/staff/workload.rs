@@ -8,9 +8,9 @@ use super::{Deferred, Interval, Options, StaffError, deferred, result};
 use crate::agents::AgentModel;
 use std::collections::BTreeMap;
 use std::ops::Range;
-use tidegate_core::policy::{AsyncQueue, QueueSelection, WholePolicy};
+use tidegate_core::policy::WholePolicy;
 use tidegate_model::Millis;
-use tidegate_model::policy::Selection;
+use tidegate_model::policy::{AsyncQueue, Selection};
 use tidegate_sim::calibrate::handle::Lengths;
 use tidegate_sim::calibrate::scenario::planned_day;
 use tidegate_sim::calibrate::{Calibration, DayNumber};
@@ -232,7 +232,7 @@ impl Workload {
         let reply_after = Spread::exponential_seconds(deferred.reply_after_s.unwrap_or(REPLY_AFTER_S).max(1.0));
         self.turns = Some(Turns { mean: turns, reply_after });
         let wait = deferred.assignee_wait_s.map(|seconds| Millis((seconds * 1e3) as u64));
-        self.policy.set_async_queue(CONTACTS, Some(AsyncQueue::default().with_assignee_wait(wait)));
+        self.policy.queues[0].asynchronous = Some(AsyncQueue { assignee_wait: wait, ..AsyncQueue::default() });
         self.rows.iter_mut().for_each(|row| row.aht_s *= turns);
         self.blocks.iter_mut().for_each(Block::add_lead);
         self
@@ -405,7 +405,7 @@ pub(crate) fn set_concurrency(scenario: &mut Scenario, slow_down: &[f64]) {
 pub(crate) fn policy(text: &str, slow_down: &[f64]) -> Result<WholePolicy, SetupError> {
     let mut policy = WholePolicy::parse("policy", text).map_err(SetupError::Policy)?;
     if slow_down.len() > 1 {
-        policy.set_selection(QueueSelection::By(Selection::LeastLoaded));
+        policy.selection = Selection::LeastLoaded;
     }
     Ok(policy)
 }

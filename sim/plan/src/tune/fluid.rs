@@ -3,7 +3,6 @@
 //! Its linear program bounds what any routing can do. The dual of Harrison and López's static planning problem prices each demand and
 //! each group's time, and a pair that does not earn its price is one to avoid. That is where the search starts.
 
-use super::knobs::with_base;
 use super::levers::{Lever, serves};
 use super::{Tuned, Tuning};
 use crate::compare::play;
@@ -59,7 +58,7 @@ impl Fluid {
         let staffed_ms = |group: usize| part.rows().iter().map(|row| row.groups[group].staffed_ms).sum::<u64>() as f64;
         let mut pairs = Vec::new();
         for (demand, work) in scenario.demand.iter().enumerate() {
-            let queues = &setup.policy().base().queues;
+            let queues = &setup.policy().queues;
             let queue = queues.iter().position(|queue| queue.name == work.queue_name())?;
             for (group, of) in scenario.group.iter().enumerate().filter(|(_, of)| serves(&queues[queue], &of.skills)) {
                 let handle_ms = work.handle.mean_ms() * of.handle_factor.get(&work.name).copied().unwrap_or(1.0);
@@ -111,7 +110,7 @@ impl Fluid {
         let shortest = self.pairs.iter().map(|pair| pair.minutes).fold(f64::MAX, f64::min);
         let speeds = self.pairs.iter().map(|pair| shortest / pair.minutes).collect();
         let with_merits = |merits: Vec<f64>| {
-            let mut start = policy.base().clone();
+            let mut start = policy.clone();
             for lever in levers {
                 let Lever::Prefers { queue, skills, .. } = lever else { continue };
                 let is_own = |pair: &Pair| pair.queue == *queue && scenario.group[pair.group].skills == *skills;
@@ -121,7 +120,7 @@ impl Fluid {
             }
             let waits = levers.iter().filter(|lever| matches!(lever, Lever::Wait { .. }));
             let waiting = waits.fold(start.clone(), |waiting, lever| lever.set(&waiting, WAIT_MS));
-            [start, waiting].map(|start| with_base(policy, start))
+            [start, waiting]
         };
         self.prices().map(|(_, earned)| earned).into_iter().chain([speeds]).flat_map(with_merits).collect()
     }

@@ -4,10 +4,11 @@
 //! Knobs that cannot matter are left out: the weight of a single queue, the slope of a single class, the choice among agents
 //! who are alike.
 
+use std::collections::BTreeMap;
 use tidegate_core::policy::WholePolicy;
 use tidegate_model::Millis;
 use tidegate_model::limits::STEPS_MAX;
-use tidegate_model::policy::{ONE_Q16, Policy, Queue, Selection, Step};
+use tidegate_model::policy::{ONE_Q16, Queue, Selection, Step};
 use tidegate_sim::scenario::Scenario;
 
 const S: i64 = 1_000;
@@ -69,10 +70,10 @@ fn has_late(queue: &Queue) -> bool {
 }
 
 /// The knobs of a policy that can matter in a scenario.
-pub fn knobs(whole: &WholePolicy, scenario: &Scenario) -> Vec<Knob> {
-    let (policy, mut knobs) = (whole.base(), Vec::new());
+pub fn knobs(policy: &WholePolicy, scenario: &Scenario) -> Vec<Knob> {
+    let mut knobs = Vec::new();
     // A random choice of agent is a decision about fairness, and stays.
-    if !whole.is_random() && (scenario.group.len() > 1 || scenario.group.iter().any(|group| group.units > 1)) {
+    if policy.selection != Selection::Random && (scenario.group.len() > 1 || scenario.group.iter().any(|group| group.units > 1)) {
         knobs.extend([Knob::Selection, Knob::LevelWeight]);
     }
     let (queues, classes) = (policy.queues.len(), policy.classes.len());
@@ -99,7 +100,7 @@ pub fn knobs(whole: &WholePolicy, scenario: &Scenario) -> Vec<Knob> {
 
 impl Knob {
     /// What the policy says.
-    pub fn value(self, policy: &Policy) -> i64 {
+    pub fn value(self, policy: &WholePolicy) -> i64 {
         let ms = |span: Millis| i64::try_from(span.0).unwrap_or(NEVER);
         match self {
             Self::Selection => SELECTIONS.iter().position(|one| *one == policy.selection).unwrap_or(0) as i64,
@@ -117,7 +118,7 @@ impl Knob {
 
     /// The policy with this number.
     #[must_use]
-    pub fn set(self, policy: &Policy, value: i64) -> Policy {
+    pub fn set(self, policy: &WholePolicy, value: i64) -> WholePolicy {
         let mut policy = policy.clone();
         let span = Millis(u64::try_from(value).unwrap_or(0));
         match self {
@@ -134,7 +135,7 @@ impl Knob {
     }
 
     /// Its rungs, with what the policy says now among them, rising.
-    pub(super) fn ladder(self, policy: &Policy) -> Vec<i64> {
+    pub(super) fn ladder(self, policy: &WholePolicy) -> Vec<i64> {
         let above_zero = || SPANS.into_iter().filter(|span| *span > 0);
         let mut ladder: Vec<i64> = match self {
             Self::Selection => (0..SELECTIONS.len() as i64).collect(),
@@ -163,7 +164,7 @@ fn set_late(queue: &mut Queue, within: u64, behind: i64) {
     let Some(last) = queue.steps.last_mut() else { return };
     last.lasts = None;
     if behind > 0 {
-        let late = Step { name: LATE.into(), weight_ms: -behind, ..last.clone() };
+        let late = Step { name: LATE.into(), weight_ms: -behind, relax: BTreeMap::new(), preferred_score: None, ..last.clone() };
         last.lasts = Some(Millis(within.saturating_sub(before).max(1_000)));
         queue.steps.push(late);
     }
@@ -175,23 +176,26 @@ const ORDERS_MAX: usize = 3;
 /// What anybody would try first, each with its name: first come first served with each way to choose an agent, and strict
 /// orders of the queues (each queue first, where there are more than three). Classes are equal, steps as they are.
 pub fn simple(policy: &WholePolicy) -> Vec<(String, WholePolicy)> {
-    let mut plain = policy.base().clone();
+    let mut plain = policy.clone();
     for class in &mut plain.classes {
         (class.head_start, class.slope_q16) = (Millis(0), ONE_Q16);
     }
     for queue in &mut plain.queues {
         (queue.weight_ms, queue.overdue_after) = (0, None);
     }
-    if with_base(policy, plain.clone()).check().is_err() {
+    if plain.check().is_err() {
         // Steps of unequal urgency need their overdue tiers.
-        plain.queues.iter_mut().zip(&policy.base().queues).for_each(|(queue, given)| queue.overdue_after = given.overdue_after);
+        plain.queues.iter_mut().zip(&policy.queues).for_each(|(queue, given)| queue.overdue_after = given.overdue_after);
     }
-    plain.selection = Selection::LongestIdle;
-    let names: &[&str] =
-        if policy.is_random() { &["random"] } else { &["longest idle", "best skilled", "least skilled", "least loaded"] };
-    let choices = SELECTIONS.into_iter().zip(names);
+    let choices: Vec<(Selection, &str)> = if policy.selection == Selection::Random {
+        vec![(Selection::Random, "random")]
+    } else {
+        SELECTIONS.into_iter().zip(["longest idle", "best skilled", "least skilled", "least loaded"]).collect()
+    };
+    plain.selection = choices[0].0;
     let mut simple: Vec<(String, WholePolicy)> = choices
-        .map(|(selection, name)| (format!("first come, {name}"), with_base(policy, Policy { selection, ..plain.clone() })))
+        .into_iter()
+        .map(|(selection, name)| (format!("first come, {name}"), WholePolicy { selection, ..plain.clone() }))
         .collect();
     let queues = plain.queues.len();
     if queues < 2 {
@@ -204,16 +208,9 @@ pub fn simple(policy: &WholePolicy) -> Vec<(String, WholePolicy)> {
             strict.queues[*queue].weight_ms = (order.len() - place) as i64 * DAY;
         }
         let names: Vec<&str> = order.iter().map(|queue| strict.queues[*queue].name.as_str()).collect();
-        simple.push((format!("strictly {}", names.join(", ")), with_base(policy, strict)));
+        simple.push((format!("strictly {}", names.join(", ")), strict));
     }
     simple
-}
-
-/// The same settings with a changed copy of the policy's base.
-pub(super) fn with_base(policy: &WholePolicy, base: Policy) -> WholePolicy {
-    let mut changed = policy.clone();
-    *changed.base_mut() = base;
-    changed
 }
 
 fn permutations(of: usize) -> Vec<Vec<usize>> {

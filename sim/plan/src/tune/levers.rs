@@ -4,7 +4,7 @@ use super::Knob;
 use super::knobs::knobs;
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_core::policy::WholePolicy;
-use tidegate_model::policy::{Alternative, ONE_Q16, Policy, Preferred, Queue, Requirement, SkipIf, Step};
+use tidegate_model::policy::{Alternative, ONE_Q16, Preferred, Queue, Requirement, Selection, SkipIf, Step};
 use tidegate_model::{Level, Millis};
 use tidegate_sim::scenario::Scenario;
 
@@ -43,11 +43,10 @@ pub(super) fn serves(queue: &Queue, skills: &Skills) -> bool {
 }
 
 /// Those that can matter in a scenario.
-pub(super) fn levers(whole: &WholePolicy, scenario: &Scenario) -> Vec<Lever> {
-    let policy = whole.base();
+pub(super) fn levers(policy: &WholePolicy, scenario: &Scenario) -> Vec<Lever> {
     let profiles: BTreeSet<&Skills> = scenario.group.iter().map(|group| &group.skills).collect();
-    let mut levers: Vec<Lever> = knobs(whole, scenario).into_iter().map(Lever::Knob).collect();
-    if whole.is_random() || profiles.len() < 2 {
+    let mut levers: Vec<Lever> = knobs(policy, scenario).into_iter().map(Lever::Knob).collect();
+    if policy.selection == Selection::Random || profiles.len() < 2 {
         return levers;
     }
     for (queue, of) in policy.queues.iter().enumerate() {
@@ -68,7 +67,7 @@ pub(super) fn levers(whole: &WholePolicy, scenario: &Scenario) -> Vec<Lever> {
 }
 
 /// A short expression that `own` meets and the other profiles do not.
-fn telling_apart(own: &Skills, all: &[&Skills], policy: &Policy) -> Option<Vec<Alternative>> {
+fn telling_apart(own: &Skills, all: &[&Skills], policy: &WholePolicy) -> Option<Vec<Alternative>> {
     let level = |skills: &Skills, skill: &str| skills.get(skill).copied().unwrap_or(0);
     let mut who = Alternative { requires: Vec::new(), without: Vec::new() };
     for other in all.iter().filter(|other| **other != own) {
@@ -90,14 +89,14 @@ fn telling_apart(own: &Skills, all: &[&Skills], policy: &Policy) -> Option<Vec<A
 }
 
 /// In the form that the policy's parser gives it.
-fn as_parsed(any_of: &[Alternative], policy: &Policy) -> Option<Vec<Alternative>> {
+fn as_parsed(any_of: &[Alternative], policy: &WholePolicy) -> Option<Vec<Alternative>> {
     let skills: toml_edit::Array = policy.skills.iter().collect();
     let who = toml_edit::Value::from(expression(any_of));
     let text = format!(
         "name = 'p'\ndefault_queue = 'q'\ndefault_class = 'c'\nskills = {skills}\nclass = [{{ name = 'c' }}]\n\
          queue = [{{ name = 'q', step = [{{ name = 's', who = {who} }}] }}]"
     );
-    Some(WholePolicy::parse("", &text).ok()?.base().queues[0].steps[0].any_of.clone())
+    Some(WholePolicy::parse("", &text).ok()?.queues[0].steps[0].any_of.clone())
 }
 
 /// As a policy file writes it.
@@ -120,7 +119,7 @@ fn preference(step: &Step, who: &[Alternative]) -> i64 {
 }
 
 /// Like `step`, but only for the kinds that it prefers most. None if it prefers none.
-fn preferred_step(step: &Step, kinds: &[Vec<Alternative>], lasts: Millis, policy: &Policy) -> Option<Step> {
+fn preferred_step(step: &Step, kinds: &[Vec<Alternative>], lasts: Millis, policy: &WholePolicy) -> Option<Step> {
     let most = kinds.iter().map(|who| preference(step, who)).max()?;
     let (best, others): (Vec<_>, Vec<_>) = kinds.iter().partition(|who| preference(step, who) == most);
     let both = |kind: &Alternative, way: &Alternative| Alternative {
@@ -130,11 +129,21 @@ fn preferred_step(step: &Step, kinds: &[Vec<Alternative>], lasts: Millis, policy
     let ways = best.into_iter().flatten().flat_map(|kind| step.any_of.iter().map(move |way| both(kind, way)));
     let any_of = as_parsed(&Vec::from_iter(ways), policy).filter(|_| !others.is_empty())?;
     let name = PREFERRED.to_owned();
-    Some(Step { name, any_of, lasts: Some(lasts), urgency_q16: ONE_Q16, lender: None, skip_if: SkipIf::Never, ..step.clone() })
+    Some(Step {
+        name,
+        any_of,
+        lasts: Some(lasts),
+        urgency_q16: ONE_Q16,
+        lender: None,
+        skip_if: SkipIf::Never,
+        relax: BTreeMap::new(),
+        preferred_score: None,
+        ..step.clone()
+    })
 }
 
 impl Lever {
-    pub(super) fn value(&self, policy: &Policy) -> i64 {
+    pub(super) fn value(&self, policy: &WholePolicy) -> i64 {
         match self {
             Self::Knob(knob) => knob.value(policy),
             Self::Prefers { queue, who, .. } => preference(&policy.queues[*queue].steps[0], who),
@@ -147,7 +156,7 @@ impl Lever {
         }
     }
 
-    pub(super) fn set(&self, policy: &Policy, value: i64) -> Policy {
+    pub(super) fn set(&self, policy: &WholePolicy, value: i64) -> WholePolicy {
         let mut policy = policy.clone();
         match self {
             Self::Knob(Knob::Overdue(queue)) if value == i64::MAX && Self::Spares(*queue).value(&policy) > 0 => {}
@@ -176,7 +185,7 @@ impl Lever {
     }
 
     /// Its rungs, with what the policy says now among them, rising.
-    pub(super) fn ladder(&self, policy: &Policy) -> Vec<i64> {
+    pub(super) fn ladder(&self, policy: &WholePolicy) -> Vec<i64> {
         let mut ladder = match self {
             Self::Knob(knob) => return knob.ladder(policy),
             Self::Prefers { .. } => PREFERENCES.to_vec(),

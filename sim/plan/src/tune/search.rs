@@ -8,7 +8,6 @@
 //! Source: R. Hooke, T. A. Jeeves, Journal of the ACM 8 (1961) 212-229.
 
 use super::Tuning;
-use super::knobs::with_base;
 use super::levers::Lever;
 use crate::compare::play;
 use crate::merit::Prices;
@@ -67,11 +66,11 @@ pub(super) fn search(from: &WholePolicy, knobs: &[Lever], played: &mut Played<'_
     while stride > 0 {
         let before = best.1;
         for knob in knobs {
-            let ladder = knob.ladder(best.0.base());
-            let here = ladder.binary_search(&knob.value(best.0.base())).unwrap_or(0);
+            let ladder = knob.ladder(&best.0);
+            let here = ladder.binary_search(&knob.value(&best.0)).unwrap_or(0);
             let rungs = [here.checked_add(stride).filter(|up| *up < ladder.len()), here.checked_sub(stride)];
             for rung in rungs.into_iter().flatten() {
-                let policy = with_base(&best.0, knob.set(best.0.base(), ladder[rung]));
+                let policy = knob.set(&best.0, ladder[rung]);
                 if let Some(score) = played.score(&policy)
                     && score > best.1
                 {

@@ -9,7 +9,7 @@ use super::levers::{PREFERRED, expression};
 use serde::Serialize;
 use thiserror::Error;
 use tidegate_core::policy::{FileFaults, WholePolicy};
-use tidegate_model::policy::{ONE_Q16, Policy, Queue, Selection, Step};
+use tidegate_model::policy::{ONE_Q16, Queue, Selection, Step};
 use toml_edit::{DocumentMut, Item, Table, TableLike, Value};
 
 /// One number that was changed, as the file writes it.
@@ -42,7 +42,7 @@ pub enum RewriteError {
 }
 
 /// Every knob of a policy, whether it matters in a scenario or not.
-fn all(policy: &Policy) -> Vec<Knob> {
+fn all(policy: &WholePolicy) -> Vec<Knob> {
     let mut knobs = vec![Knob::Selection, Knob::LevelWeight];
     knobs.extend((0..policy.classes.len()).flat_map(|class| [Knob::HeadStart(class), Knob::Slope(class)]));
     for (queue, of) in policy.queues.iter().enumerate() {
@@ -53,7 +53,7 @@ fn all(policy: &Policy) -> Vec<Knob> {
 }
 
 /// Queues to which `to` gives a step for contacts that are late.
-fn lates<'a>(from: &'a Policy, to: &'a Policy) -> impl Iterator<Item = (&'a Queue, &'a Step, &'a Step)> {
+fn lates<'a>(from: &'a WholePolicy, to: &'a WholePolicy) -> impl Iterator<Item = (&'a Queue, &'a Step, &'a Step)> {
     let pairs = from.queues.iter().zip(&to.queues).filter(|(from, to)| to.steps.len() > from.steps.len());
     pairs.filter_map(|(_, queue)| match &queue.steps[..] {
         [.., before, late] => Some((queue, before, late)),
@@ -62,7 +62,7 @@ fn lates<'a>(from: &'a Policy, to: &'a Policy) -> impl Iterator<Item = (&'a Queu
 }
 
 /// `to` without the first steps that it adds for preferred agents, and those with their queues' places.
-fn without_preferred(from: &Policy, to: &Policy) -> (Policy, Vec<(usize, Step)>) {
+fn without_preferred(from: &WholePolicy, to: &WholePolicy) -> (WholePolicy, Vec<(usize, Step)>) {
     let mut rest = to.clone();
     let mut added = Vec::new();
     for (place, (from, to)) in from.queues.iter().zip(&mut rest.queues).enumerate() {
@@ -74,7 +74,7 @@ fn without_preferred(from: &Policy, to: &Policy) -> (Policy, Vec<(usize, Step)>)
 }
 
 /// What `to` says that `from` does not.
-pub fn changes(from: &Policy, to: &Policy) -> Vec<Change> {
+pub fn changes(from: &WholePolicy, to: &WholePolicy) -> Vec<Change> {
     let (to, preferred) = &without_preferred(from, to);
     let preferred = preferred.iter().flat_map(|(queue, step)| {
         let field = |key: &str| format!("queue \"{}\".step \"{PREFERRED}\".{key}", to.queues[*queue].name);
@@ -109,7 +109,7 @@ pub fn changes(from: &Policy, to: &Policy) -> Vec<Change> {
 }
 
 /// The steps that both have, each with its queue.
-fn steps<'a>(from: &'a Policy, to: &'a Policy) -> impl Iterator<Item = (&'a Queue, &'a Step, &'a Step)> {
+fn steps<'a>(from: &'a WholePolicy, to: &'a WholePolicy) -> impl Iterator<Item = (&'a Queue, &'a Step, &'a Step)> {
     let of_queue =
         |(queue, other): (&'a Queue, &'a Queue)| queue.steps.iter().zip(&other.steps).map(move |(from, to)| (queue, from, to));
     from.queues.iter().zip(&to.queues).flat_map(of_queue)
@@ -209,9 +209,8 @@ fn add_late(document: &mut DocumentMut, queue: &Queue, before: &Step, late: &Ste
 /// # Errors
 /// [`RewriteError`].
 pub fn rewrite(file: &str, text: &str, tuned: &WholePolicy, comment: &[String]) -> Result<String, RewriteError> {
-    let given = WholePolicy::parse(file, text)?;
-    let from = given.base();
-    let (to, preferred) = &without_preferred(from, tuned.base());
+    let from = &WholePolicy::parse(file, text)?;
+    let (to, preferred) = &without_preferred(from, tuned);
     let mut document: DocumentMut = text.parse().map_err(|_| RewriteError::Differs)?;
     for knob in all(from).into_iter().filter(|knob| knob.value(from) != knob.value(to)) {
         let place = place(knob, from);
@@ -259,7 +258,7 @@ impl Place {
     }
 }
 
-fn place(knob: Knob, policy: &Policy) -> Place {
+fn place(knob: Knob, policy: &WholePolicy) -> Place {
     let class = |class: usize| ("class", policy.classes[class].name.clone());
     let queue = |queue: usize| ("queue", policy.queues[queue].name.clone());
     let (rows, key) = match knob {
@@ -304,7 +303,7 @@ fn put(table: &mut dyn TableLike, key: &str, value: &str, knob: Knob) {
 }
 
 /// The number as a policy file writes it; `None` for one that is left out.
-fn written(knob: Knob, policy: &Policy) -> Option<String> {
+fn written(knob: Knob, policy: &WholePolicy) -> Option<String> {
     let value = knob.value(policy);
     match knob {
         Knob::Selection => Some(

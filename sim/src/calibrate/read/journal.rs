@@ -27,7 +27,7 @@ struct QueueNames<'a> {
 
 impl QueueNames<'_> {
     fn add(&mut self, policy: &WholePolicy) {
-        self.names.extend(policy.base().queues.iter().map(|queue| (QueueName::of(&queue.name), queue.name.clone())));
+        self.names.extend(policy.queues.iter().map(|queue| (QueueName::of(&queue.name), queue.name.clone())));
     }
 }
 
@@ -46,7 +46,7 @@ impl Witness for QueueNames<'_> {
     }
 
     fn finished(&mut self, tenant: &Tenant) {
-        tenant.whole_policy().iter().for_each(|policy| self.add(policy));
+        tenant.policy().iter().for_each(|policy| self.add(policy));
         self.next.finished(tenant);
     }
 }

@@ -8,7 +8,7 @@ use super::answers::KEPT;
 use super::book::Book;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use tidegate_core::payload;
-use tidegate_core::rig::order::Order;
+use tidegate_harness::audit::order::Order;
 use tidegate_model::input::{Admin, Input, SeatAct};
 use tidegate_model::output::{Outcome, Output, Presence};
 use tidegate_model::{CommandId, QueueName, SeatId, Seq, SkillName, Timestamp};

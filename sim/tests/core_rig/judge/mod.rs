@@ -20,9 +20,9 @@ use crate::core_rig::setting::{GOLD_HEAD_START, PREFERRED_FOR, Promise, Setting,
 use book::Book;
 use std::collections::BTreeMap;
 use tidegate_core::Tenant;
-use tidegate_core::rig::auditor::Auditor;
-use tidegate_core::rig::liveness::Liveness;
-use tidegate_core::rig::order::{Answers, Order};
+use tidegate_harness::audit::auditor::Auditor;
+use tidegate_harness::audit::liveness::Liveness;
+use tidegate_harness::audit::order::{Answers, Order};
 use tidegate_model::codec::{self, Entry};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::output::{Outcome, Output};

@@ -4,8 +4,8 @@
 
 use super::book::Book;
 use super::{Invariant, Moment};
-use tidegate_core::rig::auditor::Auditor;
-use tidegate_core::rig::order::Order;
+use tidegate_harness::audit::auditor::Auditor;
+use tidegate_harness::audit::order::Order;
 use tidegate_model::output::Output;
 
 impl Invariant for Auditor {

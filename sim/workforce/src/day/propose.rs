@@ -230,7 +230,7 @@ impl<'a> Baseline<'a> {
 
     fn peak_plans(&self, until_ms: i64) -> Result<Vec<Proposal>> {
         let published = &self.today.published;
-        let plans = published.policy.policy.peak_plans().iter().filter(|plan| {
+        let plans = published.policy.policy.peak_plans.iter().filter(|plan| {
             let is_off = published.policy.peak_plans_until_ms.get(&plan.name).is_none_or(|on_ms| *on_ms < until_ms);
             let is_relevant = published.queue_names().any(|name| plan.rules.iter().any(|rule| rule.queue == name));
             is_off && is_relevant && published.can_simulate(&plan.name)

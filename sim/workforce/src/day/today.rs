@@ -90,7 +90,7 @@ impl Published {
 
     /// The queue that has this name, or had it.
     pub(super) fn queue(&self, name: &str) -> Option<&Queue> {
-        let queues = || self.policy.policy.base().queues.iter();
+        let queues = || self.policy.policy.queues.iter();
         queues().find(|queue| queue.name == name).or_else(|| queues().find(|queue| queue.replaces.iter().any(|old| old == name)))
     }
 
@@ -154,7 +154,7 @@ impl Published {
             let mut steps = self.queue(to).into_iter().flat_map(|queue| &queue.steps);
             steps.any(|step| self.schedule.people.iter().any(|member| admits(step, &member.skills)))
         };
-        let plan = self.policy.policy.peak_plans().iter().find(|plan| plan.name == name);
+        let plan = self.policy.policy.peak_plans.iter().find(|plan| plan.name == name);
         !self.schedule.is_policy_outdated && plan.is_some_and(|plan| plan.rules.iter().flat_map(|rule| &rule.to).all(is_served))
     }
 

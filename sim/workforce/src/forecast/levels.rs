@@ -8,7 +8,7 @@ use crate::operation::{Operation, Request, post};
 use crate::time::{Day, zone};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use tidegate_core::internal::{LevelledAgent, agent_levels};
+use tidegate_core::internal::LevelledAgent;
 use tidegate_plan::backtest::BacktestError;
 use tidegate_plan::internal::levels::{self, AiContact, Levels, Options, Proposal};
 use utoipa::ToSchema;
@@ -126,7 +126,7 @@ fn start(cx: &Context, _: &Request, wanted: Wanted) -> Result<Job> {
             None
         })?;
         progress.stage(text!("Simulating the levels", "正在仿真坐席等级"));
-        let present = agent_levels(&active.policy);
+        let present = &active.policy.agent_levels;
         let by_name = |levels: &BTreeMap<LevelledAgent, i8>| {
             levels.iter().map(|(agent, level)| (format!("{}-{}", agent.seat, agent.removals), *level)).collect()
         };

@@ -116,7 +116,7 @@ impl<'a> Model<'a> {
     pub(super) fn policy(&mut self) -> Result<WholePolicy> {
         let policy = WholePolicy::parse("policy", &self.schedule.policy).map_err(Error::internal)?;
         for group in &mut self.scenario.group {
-            group.skills.retain(|skill, _| policy.base().skills.contains(skill));
+            group.skills.retain(|skill, _| policy.skills.contains(skill));
         }
         Ok(policy)
     }
@@ -138,7 +138,7 @@ impl<'a> Model<'a> {
     pub(super) fn for_simulation(&mut self) -> Result<WholePolicy> {
         let policy = self.policy()?;
         if self.served(&policy).contains(&false) {
-            let skills = policy.base().skills.iter().map(|skill| (skill.clone(), 10)).collect();
+            let skills = policy.skills.iter().map(|skill| (skill.clone(), 10)).collect();
             self.scenario.group.push(group("(nobody)".to_owned(), skills, 64, 0, Losses::default()));
         }
         Ok(policy)

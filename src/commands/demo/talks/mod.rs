@@ -24,9 +24,8 @@ use std::path::Path;
 use stories::{End, STORIES, Story};
 use tidegate_answers::dialogue::LABELS;
 use tidegate_core::Ledger;
-use tidegate_core::ledger::exit_slugs;
-use tidegate_router::cell::Retain;
-use tidegate_router::internal::{CellBuilder, NodeBuilder};
+use tidegate_router::cell::{CellConfig, Retain};
+use tidegate_router::node::NodeConfig;
 use tidegate_server::Server;
 use tidegate_server::ai::trust;
 use tidegate_server::config;
@@ -105,8 +104,8 @@ pub async fn run(args: &Demo, lang: Lang) -> Result<(), Failure> {
 }
 
 fn floor_config(checked: config::Checked) -> anyhow::Result<Parts> {
-    let cell = CellBuilder::default().with_keep_decisions(true).with_retain(Retain::All).with_segment_bytes(4 << 20);
-    let node = NodeBuilder::new("demo".into(), cell, checked.tenants);
+    let cell = CellConfig { keep_decisions: true, retain: Retain::All, segment_bytes: 4 << 20, ..CellConfig::default() };
+    let node = NodeConfig::new("demo".into(), cell, checked.tenants);
     let config::Checked { accounts, ai, reviews, files, .. } = checked;
     Ok(Parts {
         listen: "127.0.0.1:0".into(),
@@ -215,7 +214,7 @@ impl Found {
             }));
         }
         let exits: serde_json::Map<String, Value> =
-            exit_slugs().iter().zip(self.ledger.exits).map(|(exit, count)| ((*exit).to_owned(), json!(count))).collect();
+            self.ledger.exits.reported().map(|(exit, count)| (exit.to_owned(), json!(count))).collect();
         let review = &self.review;
         json!({
             "customers": self.visits.len(), "exits": exits, "open": self.ledger.open(), "outcomes": self.outcomes,
