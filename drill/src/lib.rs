@@ -29,7 +29,7 @@ pub use api::Target;
 pub use knee::{Knee, Step};
 pub use ledger::{Comparison, Difference, Totals};
 pub use limits::check_limits;
-pub use meter::{Interval, Latency, Load};
+pub use meter::{Interval, Latency, Load, WebLoad};
 pub use report::{Predicted, Report};
 pub use run::Drill;
 pub use script::{Channel, Mix, Options, Script, Widget};
@@ -52,15 +52,4 @@ fn random_hex<const BYTES: usize>() -> Result<String, Error> {
     let mut bytes = [0; BYTES];
     getrandom::fill(&mut bytes).map_err(|error| Error::Failed(error.to_string()))?;
     Ok(data_encoding::HEXLOWER.encode(&bytes))
-}
-
-/// Shared with other Tidegate crates only; not covered by the compatibility promise.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::meter::WebLoad;
-
-    /// What the web customers' browsers did.
-    pub const fn web_load(load: &crate::Load) -> WebLoad {
-        load.web
-    }
 }

@@ -96,7 +96,7 @@ pub struct Load {
     /// Pages of the rush that were connected when it began.
     pub rush_pages_open: u64,
     /// The requests of web customers.
-    pub(crate) web: WebLoad,
+    pub web: WebLoad,
     /// Attempts that the node refused. A customer may make several.
     pub refusals: BTreeMap<Channel, u64>,
     /// Attempts that got no answer.

@@ -78,14 +78,6 @@ pub mod internal {
     };
     pub use crate::calibrate::read::journal::{from_named_records, queue_by_number};
     pub use crate::forecast::incidents::{disagreeing_days, level_changes};
-    /// The incidents that a long-range forecast leaves out, each with its usual contacts.
-    pub fn long_range_incidents(
-        series: &crate::forecast::series::Series,
-        events: &crate::forecast::core::Events,
-    ) -> std::collections::BTreeMap<crate::calibrate::DayNumber, f64> {
-        crate::forecast::long_range::incidents(series, events)
-    }
-
     pub use crate::forecast::intraday::{Counted, Level};
     pub use crate::forecast::irregular::{NewHours, hours_changed, leave_out_empty_days, lone_days};
     pub use crate::forecast::one_off::one_off_openings;

@@ -24,8 +24,7 @@ use tidegate_report::html::visible;
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::erlang::units::Goal;
 use tidegate_sim::forecast::holidays::Calendar;
-use tidegate_sim::forecast::long_range::LongRange;
-use tidegate_sim::internal::long_range_incidents;
+use tidegate_sim::forecast::long_range::{self, LongRange};
 
 /// `tidegate capacity`.
 #[derive(Debug, Args)]
@@ -180,8 +179,9 @@ pub fn run(args: &Capacity, lang: Lang) -> Result<(), Failure> {
     let ahead = first..=DayNumber(first.0 + 7 * i64::from(args.weeks) - 1);
     let mut notes = add_holidays(args.holidays, &mut events, history.iter().map(|(series, _)| series), ahead, lang);
     notes.extend(irregular_days(history.iter_mut().map(|(series, _)| series), &events, first, true, lang));
-    notes
-        .extend(history.iter().filter_map(|(series, _)| incident_note(series, long_range_incidents(series, &events).iter(), lang)));
+    notes.extend(
+        history.iter().filter_map(|(series, _)| incident_note(series, long_range::incidents(series, &events).iter(), lang)),
+    );
     if let Some((name, _)) = args.event_factor.iter().find(|(name, _)| !events.values().any(|event| event == name)) {
         let what = lang.say("is not an event in --events", "不是 --events 中的事件");
         return Err(Failure::Input(anyhow!("--event-factor: “{name}” {what}")));

@@ -15,7 +15,6 @@ use anyhow::{Context, anyhow};
 use serde_json::json;
 use std::io::Write;
 use tidegate_core::policy::WholePolicy;
-use tidegate_plan::internal::fluid_bound;
 use tidegate_plan::merit::Objective;
 use tidegate_plan::tune::{Change, Tuned, Tuning, changes, rewrite, tune};
 use tidegate_sim::floor::Setup;
@@ -55,7 +54,7 @@ pub fn run(args: &Tune, lang: Lang) -> Result<(), Failure> {
     if args.json {
         print_json(&json!({
             "output": args.output, "changes": changes, "looks": tuned.looks, "simple": &tuned.simple, "finals": &tuned.finals,
-            "bound": fluid_bound(&tuned),
+            "bound": tuned.bound,
         }))?;
         return paged.map(|_| ());
     }
@@ -91,7 +90,7 @@ fn says(title: &str, tuned: &Tuned, changes: &[Change], lang: Lang, out: &mut im
         Lang::Zh => writeln!(out, "共考察 {looks} 个策略；{simple} 个简单策略中最佳为“{best}”\n")?,
     }
     table(title, &tuned.finals, &[], lang, out)?;
-    if let Some(bound) = fluid_bound(tuned) {
+    if let Some(bound) = tuned.bound {
         let lost = bound.abandonment * 100.0;
         let load = bound.occupancy.map_or("-".to_owned(), |share| format!("{:.1} %", share * 100.0));
         match lang {

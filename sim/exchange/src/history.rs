@@ -78,7 +78,8 @@ impl History {
         named.map(|(name, channel)| (self.id(name, channel), channel.clone())).collect()
     }
 
-    pub(crate) fn work(&self) -> BTreeMap<String, WorkCells> {
+    /// For each series, the filled cells that describe its queue's work.
+    pub fn work(&self) -> BTreeMap<String, WorkCells> {
         self.queues.iter().map(|((name, channel), queue)| (self.id(name, channel), queue.work.clone())).collect()
     }
 

@@ -103,7 +103,7 @@ impl Label {
 }
 
 /// Cells that describe a queue's work, each with its column's name.
-pub(crate) type WorkCells = Vec<(&'static str, String)>;
+pub type WorkCells = Vec<(&'static str, String)>;
 
 /// One interval of one queue.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -117,7 +117,7 @@ pub struct IntervalRow {
     pub(crate) shrinkage: Option<Amount>,
     pub(crate) variation: [Option<Amount>; 2],
     /// The filled cells that describe the queue's work, by their columns.
-    pub(crate) work: WorkCells,
+    pub work: WorkCells,
 }
 
 impl IntervalRow {

@@ -4,10 +4,7 @@ use rust_xlsxwriter::{Format, Formula, Workbook, XlsxError};
 use std::collections::BTreeMap;
 use std::io::{Cursor, Read, Write};
 use std::process::Command;
-use tidegate_exchange::book::graft::with_sheets;
 use tidegate_exchange::book::plan::{PlanError, Planned, scenario};
-use tidegate_exchange::book::results::tables;
-use tidegate_exchange::book::table::{Field, Look, Table};
 use tidegate_exchange::book::template::template;
 use tidegate_exchange::intake::{ReadError, Reading};
 use tidegate_exchange::internal::workbook::{self, Chart, GridRow, Sheet};
@@ -71,8 +68,8 @@ fn parts(bytes: &[u8]) -> BTreeMap<String, Vec<u8>> {
 fn results_come_in_and_the_planners_own_stays() {
     let before = template(Language::English).expect("a workbook");
     let planned = read(&before).expect("a scenario");
-    let tables = tables(&outcome(&planned), planned.start, None, Language::English);
-    let after = with_sheets(&before, &tables).expect("results");
+    let results = workbook::results(&outcome(&planned), planned.start, Language::English);
+    let after = added(&before, &results);
     let (own, new) = (parts(&before), parts(&after));
     let changed: Vec<&str> =
         own.iter().filter(|(name, part)| new.get(*name) != Some(part)).map(|(name, _)| name.as_str()).collect();
@@ -83,7 +80,7 @@ fn results_come_in_and_the_planners_own_stays() {
         ["Read me", "Intervals", "Agents", "Targets", "Settings", "People", "Result", "Result by interval", "Result by group"]
     );
     // Run again: the same sheets, no more of them, and the scenario is the same one.
-    let again = with_sheets(&after, &tables).expect("results");
+    let again = added(&after, &results);
     assert_eq!(Book::open(Cursor::new(&again), "plan.xlsx").expect("a workbook").sheets(), sheets);
     assert_eq!(parts(&again).keys().collect::<Vec<_>>(), new.keys().collect::<Vec<_>>());
     assert_eq!(read(&again).expect("a scenario").scenario, planned.scenario);
@@ -147,8 +144,8 @@ fn a_grid_shows_a_night_under_the_day_that_it_starts() {
 fn openpyxl_reads_results_that_were_written_twice() {
     let before = template(Language::English).expect("a workbook");
     let planned = read(&before).expect("a scenario");
-    let tables = tables(&outcome(&planned), planned.start, None, Language::English);
-    let bytes = with_sheets(&with_sheets(&before, &tables).expect("results"), &tables).expect("results");
+    let results = workbook::results(&outcome(&planned), planned.start, Language::English);
+    let bytes = added(&added(&before, &results), &results);
     let script = "import openpyxl, sys\n\
         book = openpyxl.load_workbook(sys.argv[1])\n\
         sheet = book['Result']\n\
@@ -171,14 +168,10 @@ fn openpyxl_reads_results_that_were_written_twice() {
 
 #[test]
 fn names_need_no_care() {
-    let table = |name: &str, text: &str| Table {
-        name: name.into(),
-        title: vec!["<c s=\"1\">".into()],
-        head: vec!["a & b".into()],
-        rows: vec![vec![Field::Text(text.into())], vec![Field::Number(0.5, Look::Share)], vec![Field::Empty]],
-    };
-    let bytes = with_sheets(&template(Language::Chinese).expect("a workbook"), &[table("R&D <\"1\">", "<c r=\"A1\" s=\"0\">")])
-        .expect("a sheet");
+    let rows =
+        vec![vec![workbook::Cell::text("<c r=\"A1\" s=\"0\">")], vec![workbook::Cell::Share(0.5)], vec![workbook::Cell::Empty]];
+    let sheet = Sheet { title: vec!["<c s=\"1\">".into()], ..Sheet::new("R&D <\"1\">", &["a & b"], rows) };
+    let bytes = added(&template(Language::Chinese).expect("a workbook"), &[sheet]);
     let mut book = Book::open(Cursor::new(bytes), "plan.xlsx").expect("a workbook");
     assert_eq!(book.sheets().last().map(String::as_str), Some("R&D <\"1\">"));
     let read = book.read_intervals("R&D <\"1\">", &Reading::default(), &Default::default(), &mut Vec::new());

@@ -4,11 +4,10 @@ pub use crate::agents::{AgentModel, FITTED_DAYS, FittedLog, KEPT_DAYS, logged_qu
 pub use crate::backtest::rolling::{Load, Rolling, Week, rolling};
 pub use crate::by_agent::{
     Assignment, Broken, OffQueue, PATTERN_COLUMNS, Pattern, ROSTERING_ROUNDS_MAX, Requirement, Rostered, Rostering, Turn,
-    Violation, counted_hours, evaluate, evaluate_by_demand, evaluated_scenario, evaluation_replications, read_people, read_shifts,
-    roster_of, rostering_flags, solve_by_agent, violations, write_people, write_shifts,
+    Violation, counted_hours, evaluate, evaluated_scenario, evaluation_replications, read_people, read_shifts, roster_of,
+    rostering_flags, solve_by_agent, violations, write_people, write_shifts,
 };
 pub use crate::staff::described::{Pooled, staff_described, staff_log};
-pub use crate::tune::fluid::{FluidBound, fluid_bound};
 pub use crate::work::{DEADLINE_MIN_S, Work};
 
 /// Agents' levels, learned from a call log.

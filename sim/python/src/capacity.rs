@@ -10,8 +10,9 @@ use tidegate_plan::capacity::{Assumptions, WEEKS_MAX, Workforce, Workload, add_b
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::forecast::core::Events;
 use tidegate_sim::forecast::holidays::Calendar;
+use tidegate_sim::forecast::long_range;
 use tidegate_sim::forecast::series::{MAX_DAYS, Series};
-use tidegate_sim::internal::{hours_changed, leave_out_empty_days, level_changes, lone_days, long_range_incidents};
+use tidegate_sim::internal::{hours_changed, leave_out_empty_days, level_changes, lone_days};
 
 /// What the caller says about a history.
 #[derive(Deserialize)]
@@ -83,7 +84,7 @@ pub(crate) fn irregular_days(
         // The long-range model does not follow new hours.
         let new_hours =
             |are_followed| hours.iter().filter(|of| (of.are_followed && !has_seasons) == are_followed).map(|of| of.first).collect();
-        let incidents = if has_seasons { long_range_incidents(series, events) } else { level_changes(series, events, first).0 };
+        let incidents = if has_seasons { long_range::incidents(series, events) } else { level_changes(series, events, first).0 };
         let found = [
             ("days without contacts on a weekday that is usually open are left out", empty),
             ("the forecast of a weekday rests on its only day with contacts", lone_days(series, events, first)),

@@ -7,7 +7,6 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use tidegate_exchange::internal::work_of_row;
 use tidegate_exchange::row::{IntervalRow, Label, series_names};
 use tidegate_plan::exchange::write_roster;
 use tidegate_plan::internal::{Work, staff_described, staff_log};
@@ -245,8 +244,8 @@ fn staffed(table: &mut Table, options: &staff::Options, chat: bool, crew: &dyn C
     };
     let mut work = BTreeMap::new();
     for row in &rows {
-        if !work.contains_key(&name(row)) || !work_of_row(row).is_empty() {
-            work.insert(name(row), tables::work(&name(row), row.label(Label::Channel), work_of_row(row))?);
+        if !work.contains_key(&name(row)) || !row.work.is_empty() {
+            work.insert(name(row), tables::work(&name(row), row.label(Label::Channel), &row.work)?);
         }
     }
     Ok(staff_described(&rows.iter().map(interval).collect::<Result<Vec<_>>>()?, &work, options, crew)?.0)

@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use std::io::Cursor;
 use tidegate_exchange::history::{Handled, History, fill_closed, remove_ended};
 use tidegate_exchange::intake::{Reading, Sink};
-use tidegate_exchange::internal::{channels, work_of_series};
 use tidegate_exchange::problem::Language;
 use tidegate_exchange::row::IntervalRow;
 use tidegate_exchange::table::{Decimal, Options, Source, Understood};
@@ -142,7 +141,7 @@ impl Table {
         let mut history = History::default();
         self.read_into(&mut history)?;
         let channels = history.channels();
-        for (queue, cells) in work_of_series(&history) {
+        for (queue, cells) in history.work() {
             let work = work(&queue, channels.get(&queue).map_or("", String::as_str), &cells)?;
             self.work.insert(queue, work);
         }
@@ -175,7 +174,7 @@ impl Table {
         let (report, understood) =
             calls::read(&mut self.source, &self.options, &mapping, &Zone::default(), Limits::default(), sink)?;
         self.note(&understood);
-        self.channels = channels(&understood).iter().cloned().collect();
+        self.channels = understood.channels.iter().cloned().collect();
         if report.rejected > 0 {
             let findings: Vec<String> = report.findings.iter().map(ToString::to_string).collect();
             bail!("{} rows cannot be read; correct or drop them\n{}", report.rejected, findings.join("\n"));

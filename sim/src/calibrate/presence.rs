@@ -267,11 +267,6 @@ impl Presence {
         Self { interval_ms: u64::from(interval_s) * 1_000, ..Self::default() }
     }
 
-    /// Adds a day. O(services log services + waits log waits).
-    pub fn add(&mut self, day: DayNumber, services: &DayServices) {
-        self.add_logged(day, services, &DayStates::new());
-    }
-
     /// Of agents' days, how many an agent-state log covers, and how many there are.
     pub fn logged_shifts(&self) -> (u64, u64) {
         (self.logged_shifts, self.spans_ms.len() as u64)
@@ -285,7 +280,8 @@ impl Presence {
             .then_some(quiet.1 * queued.0 > TIMED_BREAKS_RATIO * queued.1 * quiet.0)
     }
 
-    pub(super) fn add_logged(&mut self, day: DayNumber, services: &DayServices, states: &DayStates) {
+    /// Adds a day. O(services log services + waits log waits).
+    pub(super) fn add(&mut self, day: DayNumber, services: &DayServices, states: &DayStates) {
         let intervals = (DAY_MS as u64).div_ceil(self.interval_ms) as usize;
         let midnight = day.midnight();
         let mut present = vec![0_u64; intervals];
@@ -482,7 +478,7 @@ mod tests {
         let found = shifts(&day);
         assert_eq!(found[0].breaks, [Service { from: At(400_000), until: At(2_201_000) }]);
         let mut presence = Presence::by_interval(1_800);
-        presence.add(DayNumber(0), &day);
+        presence.add(DayNumber(0), &day, &DayStates::new());
         let fitted = presence.fit().expect("an agent");
         let idle = fitted.hidden_idle.expect("one gap");
         assert_eq!((idle.mean_s.value, idle.mean_s.n), (10.0, 1));

@@ -166,7 +166,7 @@ impl Tally {
                 by_customer.entry(customer).or_default().push(contact);
             }
         }
-        self.presence.add_logged(day, &services, self.states.0.get(&day).unwrap_or(&DayStates::new()));
+        self.presence.add(day, &services, self.states.0.get(&day).unwrap_or(&DayStates::new()));
         self.count_class_pairs(&contacts, &services);
         self.pairs.push(Pairs::of(waiters));
         let mut returns = Returns::default();

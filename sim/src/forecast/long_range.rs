@@ -132,7 +132,7 @@ impl LongRange {
 
 /// The days that count with their usual contacts instead of their own. In a year or more, quiet days and peaks that another year
 /// repeats are part of the season.
-pub(crate) fn incidents(series: &Series, events: &Events) -> BTreeMap<DayNumber, f64> {
+pub fn incidents(series: &Series, events: &Events) -> BTreeMap<DayNumber, f64> {
     let Some((first, last)) = series.days.keys().next().zip(series.days.keys().next_back()) else { return BTreeMap::new() };
     let (mut found, _) = level_changes(series, events, DayNumber(last.0 + 1));
     if last.0 - first.0 + 1 >= YEAR_IN_WEEKS {

@@ -3,8 +3,7 @@
 use crate::commands::columns::aligned;
 use crate::say::Lang;
 use serde_json::Value;
-use tidegate_drill::internal::{WebLoad, web_load};
-use tidegate_drill::{Interval, Knee, Latency, Report, Script};
+use tidegate_drill::{Interval, Knee, Latency, Report, Script, WebLoad};
 use tidegate_report::Language;
 use tidegate_report::blocks::{self, paragraph};
 use tidegate_report::html::{Html, visible_name};
@@ -98,7 +97,7 @@ fn coverage(report: &Report, lang: Lang) -> Vec<String> {
         queries,
         failed,
         ..
-    } = web_load(&report.load);
+    } = report.load.web;
     let requests = downloaded + not_modified + queries + failed;
     let mut sentences = Vec::new();
     sentences.extend((in_hello + by_post + requests > 0).then(|| {

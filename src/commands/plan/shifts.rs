@@ -115,7 +115,7 @@ pub(super) fn returned(
     crew.expects(String::new(), scenario.replications.into());
     let planner = Planner::of(setup, crew).with_seed(args.seed.unwrap_or(scenario.seed));
     let (scored, staffed) = match args.quick {
-        true => (evaluate(&planner, &shifts).map(|scored| (scored, Checks::default())), evaluated_scenario(scenario, &shifts)),
+        true => (evaluate(&planner, &shifts).map(|(scored, _)| (scored, Checks::default())), evaluated_scenario(scenario, &shifts)),
         false => (planner.score(&roster, options), roster.on(scenario)),
     };
     crew.done();

@@ -5,7 +5,6 @@
 //! that has to stand. A sheet of the same name is replaced, so formulas that point to it still do. Parts: ECMA-376, part 1, 12.3 and
 //! 18.8; part 2, 7 to 10. Nothing here knows what the tables say.
 
-use super::table::{Table, sheet_of};
 use super::writer::{self, Sheet};
 use super::xml::{Changes, Element, elements};
 use quick_xml::escape::escape;
@@ -41,16 +40,11 @@ fn shape(cause: impl ToString) -> GraftError {
     GraftError::Shape(cause.to_string())
 }
 
-/// Copies a workbook to `to` with these tables as sheets.
+/// Copies a workbook to `to` with these sheets and their charts, which replace those of the same names.
 ///
 /// # Errors
 /// [`GraftError`].
-pub fn put_sheets(from: impl Read + Seek, tables: &[Table], to: impl Write + Seek) -> Result<(), GraftError> {
-    add_to(from, &tables.iter().map(sheet_of).collect::<Vec<_>>(), to)
-}
-
-/// Copies a workbook to `to` with these sheets and their charts.
-pub(crate) fn add_to(from: impl Read + Seek, sheets: &[Sheet], to: impl Write + Seek) -> Result<(), GraftError> {
+pub fn add_to(from: impl Read + Seek, sheets: &[Sheet], to: impl Write + Seek) -> Result<(), GraftError> {
     let mut archive = ZipArchive::new(from).map_err(shape)?;
     let mut part = |name: &str| -> Result<String, GraftError> {
         let mut text = String::new();
@@ -270,14 +264,4 @@ fn renumbered(sheet: &str, first: usize) -> String {
         moved.push_str(rest);
     }
     moved
-}
-
-/// As [`put_sheets`], in memory.
-///
-/// # Errors
-/// [`GraftError`].
-pub fn with_sheets(book: &[u8], tables: &[Table]) -> Result<Vec<u8>, GraftError> {
-    let mut to = Cursor::new(Vec::new());
-    put_sheets(Cursor::new(book), tables, &mut to)?;
-    Ok(to.into_inner())
 }

@@ -3,7 +3,7 @@
 //! - [`words`]: names of sheets and columns, in English and 中文, either of which is read whatever the program speaks;
 //! - [`template`]: a new workbook with an example that runs;
 //! - [`plan`]: sheets become a [`Scenario`](tidegate_sim::scenario::Scenario), mistakes named by sheet and cell;
-//! - [`results`]: an [`Outcome`](tidegate_sim::run::Outcome) as tables; [`table`] and [`graft`] put any tables into the workbook, whose
+//! - [`results`]: an [`Outcome`](tidegate_sim::run::Outcome) as sheets; [`graft`] puts any sheets into the workbook, whose
 //!   other parts stay the same bytes.
 //!
 //! How a contact is routed is decided by the simulator, with the plain policy that a workbook implies: one queue, one skill.
@@ -15,7 +15,6 @@ pub mod template;
 
 pub mod graft;
 pub mod results;
-pub mod table;
 
 mod grid;
 pub(crate) mod internal;

@@ -3,12 +3,18 @@
 //! Every mean stands with its 95 % interval, shares are shares, times are the planner's own clock. The first lines say by which
 //! scenario, seed and digest the figures can be made again. It refuses to know how a figure was made.
 
-use super::table::{Look, Table, table_of};
 use super::words::{self, Name};
 use super::writer::{Cell, Chart, Sheet};
-use crate::moment::{Moment, Zone};
+use crate::moment::Moment;
 use crate::problem::Language;
 use tidegate_sim::run::{DemandReport, Figure, Outcome};
+
+/// How a number is shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Look {
+    Number,
+    Share,
+}
 
 fn number(value: Option<f64>, look: Look) -> Cell {
     value.filter(|value| value.is_finite()).map_or(Cell::Empty, if look == Look::Share { Cell::Share } else { Cell::Number })
@@ -33,13 +39,8 @@ fn heads(language: Language, names: &[(Name, bool)]) -> Vec<String> {
     heads
 }
 
-/// The results as three tables; `start` is when the scenario begins.
-pub fn tables(outcome: &Outcome, start: Moment, zone: Option<&Zone>, language: Language) -> Vec<Table> {
-    sheets(outcome, start, zone, language).into_iter().map(table_of).collect()
-}
-
-/// The same with real times and a chart.
-pub(crate) fn sheets(outcome: &Outcome, start: Moment, zone: Option<&Zone>, language: Language) -> Vec<Sheet> {
+/// The results as three sheets; `start` is when the scenario begins.
+pub fn results(outcome: &Outcome, start: Moment, language: Language) -> Vec<Sheet> {
     let say = |name: Name| name.say(language).to_owned();
     let report = &outcome.report;
     let served_within = Name("service level", "服务水平");
@@ -91,11 +92,7 @@ pub(crate) fn sheets(outcome: &Outcome, start: Moment, zone: Option<&Zone>, lang
         ..Sheet::default()
     };
 
-    let clock = |from_s: f64| {
-        let utc_s = start.utc_s + from_s as i64;
-        let moment = zone.map_or(start.later(from_s as i64), |zone| zone.at(utc_s));
-        moment.clock()
-    };
+    let clock = |from_s: f64| start.later(from_s as i64).clock();
     let intervals = Sheet {
         name: say(words::RESULT_INTERVALS),
         title: Vec::new(),

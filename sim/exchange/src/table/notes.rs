@@ -32,7 +32,7 @@ pub struct Understood {
     pub(crate) left_out: Vec<(Note, u64)>,
     pub(crate) columns: Vec<super::column::Column>,
     /// The queues of a call log that have one kind of channel.
-    pub(crate) channels: Vec<(String, crate::Channel)>,
+    pub channels: Vec<(String, crate::Channel)>,
 }
 
 impl Understood {

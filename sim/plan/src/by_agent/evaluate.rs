@@ -65,19 +65,12 @@ pub fn evaluated_scenario(scenario: &Scenario, shifts: &[Assignment]) -> Scenari
     staffed
 }
 
-/// Simulates shifts with few replications. They may lie partly or wholly outside the scenario.
+/// Simulates shifts with few replications. They may lie partly or wholly outside the scenario. The part has the sums of each
+/// demand by interval.
 ///
 /// # Errors
 /// [`RosterError`].
-pub fn evaluate(planner: &Planner<'_>, shifts: &[Assignment]) -> Result<Scored, RosterError> {
-    Ok(evaluate_by_demand(planner, shifts)?.0)
-}
-
-/// As [`evaluate`], with the sums of each demand by interval.
-///
-/// # Errors
-/// [`RosterError`].
-pub fn evaluate_by_demand(planner: &Planner<'_>, shifts: &[Assignment]) -> Result<(Scored, Part), RosterError> {
+pub fn evaluate(planner: &Planner<'_>, shifts: &[Assignment]) -> Result<(Scored, Part), RosterError> {
     let scenario = planner.scenario;
     let planner = Planner { replications: evaluation_replications(scenario), ..*planner };
     let looked = look_at(&planner, &Options::default(), evaluated_scenario(scenario, shifts), 1, 1)?;

@@ -24,7 +24,7 @@ mod terms;
 mod week;
 
 pub use check::{Broken, Violation, counted_hours, violations};
-pub use evaluate::{evaluate, evaluate_by_demand, evaluated_scenario, evaluation_replications};
+pub use evaluate::{evaluate, evaluated_scenario, evaluation_replications};
 pub use people::{PATTERN_COLUMNS, read_people, rostering_flags, write_people};
 pub use result::{Requirement, Rostered};
 pub use solve::{ROSTERING_ROUNDS_MAX, solve_by_agent};

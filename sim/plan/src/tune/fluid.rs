@@ -3,8 +3,8 @@
 //! Its linear program bounds what any routing can do. The dual of Harrison and López's static planning problem prices each demand and
 //! each group's time, and a pair that does not earn its price is one to avoid. That is where the search starts.
 
+use super::Tuning;
 use super::levers::{Lever, serves};
-use super::{Tuned, Tuning};
 use crate::compare::play;
 use microlp::{ComparisonOp, OptimizationDirection, Problem};
 use serde::Serialize;
@@ -41,11 +41,6 @@ pub(super) struct Fluid {
     /// Each group's mean number at work.
     agents: Vec<f64>,
     pairs: Vec<Pair>,
-}
-
-/// The bound of the tuned scenario; none if it has no contacts for people.
-pub fn fluid_bound(tuned: &Tuned) -> Option<FluidBound> {
-    tuned.bound
 }
 
 impl Fluid {

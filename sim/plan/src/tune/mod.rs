@@ -8,12 +8,13 @@
 //!
 //! What is tuned is what a policy file says. An agent's cost stands in the roster and stays as it is. Nothing here knows files.
 
-pub(crate) mod fluid;
-pub(crate) mod knobs;
+mod fluid;
+mod knobs;
 mod levers;
 mod search;
 mod text;
 
+pub use fluid::FluidBound;
 pub use knobs::{Knob, knobs, simple};
 pub(crate) use text::span;
 pub use text::{Change, RewriteError, changes, rewrite};
@@ -70,7 +71,8 @@ pub struct Tuned {
     pub simple: Comparison,
     /// The best of them, the given one and the tuned one, compared on traffic that the search has not seen.
     pub finals: Comparison,
-    pub(crate) bound: Option<fluid::FluidBound>,
+    /// What no routing can beat; none if the scenario has no contacts for people.
+    pub bound: Option<FluidBound>,
 }
 
 /// What the given policy is called in the finals.

@@ -348,7 +348,7 @@ fn an_edit_changes_only_its_own_day_even_where_absences_are_drawn() {
     let setup = setup(&centre("2026-03-02T00:00+01:00", 48, 12, DAY_SHIFTS).replace("staffing = {", absent));
     let all: Vec<Assignment> = ["a", "b", "c"].iter().flat_map(|name| [shift(name, 8, 12), shift(name, 32, 12)]).collect();
     let levels = |shifts: &[Assignment]| {
-        let report = evaluate(&Planner::of(&setup, &Alone), shifts).expect("valid").report;
+        let report = evaluate(&Planner::of(&setup, &Alone), shifts).expect("valid").0.report;
         let served =
             |day: usize| report.intervals[24 * day..][..24].iter().map(|hour| hour.level_counts.served_within).sum::<u64>();
         [served(0), served(1)]

@@ -12,7 +12,7 @@ use std::str::FromStr;
 use std::sync::Arc;
 use tidegate_exchange::dialect::Dialect;
 use tidegate_exchange::intake::{self, ReadError};
-use tidegate_exchange::internal::{Column, channels, columns, preview};
+use tidegate_exchange::internal::{Column, columns, preview};
 use tidegate_exchange::moment::Hour;
 use tidegate_exchange::problem::{Fault, Problem};
 use tidegate_exchange::table::{Options, Source, Understood};
@@ -392,7 +392,7 @@ impl Reader<'_> {
         let limits = Limits { findings: FAULTS_LISTED, ..Limits::default() };
         let (report, understood) = calls::read(&mut self.source, &options, &mapping, &zone, limits, &mut sink)?;
         self.read.understood = Some(understood.clone());
-        self.read.log_channels = channels(&understood).iter().cloned().collect();
+        self.read.log_channels = understood.channels.iter().cloned().collect();
         self.read.input.add_calls(self.source.file().to_owned(), &report, understood);
         if sink.extent.is_exceeded() {
             self.read.problems.push(sink.extent.refusal());

@@ -78,7 +78,7 @@ pub(crate) fn evaluate(schedule: &Schedule, scope: &Scope, crew: &dyn Crew) -> R
     let mut model = Model::new(schedule, scope)?;
     let policy = model.for_simulation()?;
     let planner = Planner::new(&model.scenario, &policy, crew);
-    let scored = internal::evaluate_by_demand(&planner, &model.assignments(&schedule.worked()));
+    let scored = internal::evaluate(&planner, &model.assignments(&schedule.worked()));
     if crew.stopped() {
         return Err(Error::cancelled());
     }

@@ -6,7 +6,6 @@ use jiff::tz::TimeZone;
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_exchange::history::{Handled, History, fill_closed, remove_ended};
 use tidegate_exchange::intake::ReadError;
-use tidegate_exchange::internal::work_of_series;
 use tidegate_exchange::problem::Language;
 use tidegate_exchange::table::{Options, Source};
 use tidegate_exchange::{ContactHistory, Kind};
@@ -57,7 +56,7 @@ pub fn contact_series(history: ContactHistory, input: &mut Input) -> Queues {
 /// The series of interval files, with zeros where the centre was closed, and their work. The error is of a cell of that work.
 pub fn interval_series(history: History, input: &mut Input, lang: Language) -> Result<(Queues, Descriptions), String> {
     let channels = history.channels();
-    let described = work_of_series(&history).into_iter().map(|(queue, cells)| {
+    let described = history.work().into_iter().map(|(queue, cells)| {
         let channel = channels.get(&queue).map_or("", String::as_str);
         Description::of_cells(&queue, channel, &cells, lang).map(|description| (queue, description))
     });

@@ -42,7 +42,7 @@ impl Input {
 
     /// The queues of the call logs that have one kind of channel.
     pub fn channels(&self) -> std::collections::BTreeMap<String, tidegate_exchange::Channel> {
-        self.0.iter().flat_map(|file| tidegate_exchange::internal::channels(&file.understood)).cloned().collect()
+        self.0.iter().flat_map(|file| &file.understood.channels).cloned().collect()
     }
 
     /// Adds an assumption about all files together.

@@ -4,7 +4,6 @@ use super::history::note_twelve_hour_clock;
 use super::{Description, Input, Say};
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_exchange::Channel;
-use tidegate_exchange::internal::work_of_row;
 use tidegate_exchange::problem::Language;
 use tidegate_exchange::row::{IntervalRow, Label, series_names};
 use tidegate_plan::internal::Work;
@@ -22,7 +21,7 @@ pub fn staff_intervals(
     let mut described: BTreeMap<String, &IntervalRow> = BTreeMap::new();
     for row in rows {
         let fullest = described.entry(name(row)).or_insert(row);
-        if work_of_row(fullest).len() < work_of_row(row).len() {
+        if fullest.work.len() < row.work.len() {
             *fullest = row;
         }
     }
@@ -30,7 +29,7 @@ pub fn staff_intervals(
     let mut channels = BTreeSet::new();
     let mut has_single_chats = false;
     for (queue, row) in described {
-        let own = Description::of_cells(&queue, row.label(Label::Channel), work_of_row(row), lang)?.work;
+        let own = Description::of_cells(&queue, row.label(Label::Channel), &row.work, lang)?.work;
         let channel = channel_of(&queue, row.label(Label::Channel));
         has_single_chats |= channel == Some(Channel::Chat) && own.chats_at_once.is_none();
         if channel.is_none() && !own.can_wait && options.deferred.is_none() && Channel::of(&queue) == Some(Channel::Mail) {
