@@ -96,7 +96,7 @@ impl Floor {
         floor.apply(&Input::Admin(Admin::Version(SEM_VERSION)));
         let account = payload::account(&AccountProfile::new("web", Delivery::View));
         floor.apply(&Input::Admin(Admin::Account { account: AccountId(1), profile: &account }));
-        let plan = policy::encode(&policy::parse("bench.toml", &policy_text()).expect("the bench's policy"));
+        let plan = policy::WholePolicy::parse("bench.toml", &policy_text()).expect("the bench's policy").encode(1);
         floor.apply(&Input::Admin(Admin::Policy { hash: [1; 32], plan: &plan }));
         let seats = SEATS / scale;
         for seat in 1..=seats {

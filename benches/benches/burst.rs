@@ -270,7 +270,7 @@ fn submit(cell: &CellHandle, tenant: TenantId, input: &Input<'_>) {
 }
 
 fn activate(cell: &CellHandle, tenant: TenantId, mark: u64, text: &str) {
-    let plan = policy::encode(&policy::parse("burst.toml", text).unwrap_or_else(|e| panic!("the bench's policy: {e}")));
+    let plan = policy::WholePolicy::parse("burst.toml", text).unwrap_or_else(|e| panic!("the bench's policy: {e}")).encode(1);
     let mut hash = [0; 32];
     hash[..8].copy_from_slice(&(mark + 1).to_le_bytes());
     submit(cell, tenant, &Input::Admin(Admin::Policy { hash, plan: &plan }));

@@ -1,8 +1,8 @@
 //! What the lock-free edges cost, beside locks and the standard peers and beside what the machine allows, in one run.
 //!
 //! Part 1, the physical limit: an uncontended `fetch_add`, the same word from two threads, a cache line's round trip
-//! between two cores. Part 2, each edge alone on one thread. Part 3, across threads: rings streamed, the combining front
-//! against a `Mutex` round the same object at 1, 2 and 4 threads, views against `RwLock` and `ArcSwap`, a sleeper's wake-up.
+//! between two cores. Part 2, each edge alone on one thread. Part 3, across threads: rings streamed, views against
+//! `RwLock` and `ArcSwap`, a sleeper's wake-up.
 //!
 //! Every row: the least and the median of several rounds, wall nanoseconds an operation, and CPU of all threads. Results are
 //! checked before a speed is printed. On a machine with fewer cores than threads the wall figures include waiting for a
@@ -20,7 +20,6 @@ use std::thread;
 use std::time::Instant;
 use tidegate_benches::load;
 use tidegate_matcher::fence::TermFence;
-use tidegate_matcher::front::{FrontLimits, MatcherHandle, Sequential, SubmitError};
 use tidegate_matcher::reply::ReplySlots;
 use tidegate_matcher::ring::{Credits, Pop, mpsc, spsc};
 use tidegate_matcher::view::view;
@@ -282,92 +281,6 @@ fn rings_across(effort: Effort) {
     });
 }
 
-/// A small sequential object: about as much work as one decision's list operations.
-#[derive(Default)]
-struct Desk {
-    lanes: [u64; 16],
-    sum: u64,
-}
-
-impl Sequential for Desk {
-    type Op = u64;
-    type Answer = u64;
-
-    fn apply(&mut self, op: u64) -> u64 {
-        let lane = (op % 16) as usize;
-        self.lanes[lane] = self.lanes[lane].wrapping_add(op) ^ self.lanes[(lane + 5) % 16];
-        self.sum += 1;
-        self.sum
-    }
-}
-
-fn front_against_mutex(effort: Effort) {
-    for count in [1, 2, 4] {
-        heading(&format!("front against Mutex, {count} thread(s), ns an operation"));
-        let share = move |ops: u64| ops / count as u64;
-        row("front: call (submit and wait for the answer)", effort, |ops| {
-            let front = MatcherHandle::new(Desk::default(), FrontLimits::default());
-            threads(count, |_| {
-                let front = front.clone();
-                move || {
-                    for n in 0..share(ops) {
-                        front.call(n).expect("there is room").expect("nothing panics");
-                    }
-                }
-            });
-            let mut resident = front.resident().expect("nobody combines any more");
-            assert_eq!(resident.with(|desk| desk.sum), share(ops) * count as u64);
-        });
-        row("front: send (and leave)", effort, |ops| {
-            let front = MatcherHandle::new(Desk::default(), FrontLimits::default());
-            threads(count, |_| {
-                let front = front.clone();
-                move || {
-                    for n in 0..share(ops) {
-                        while let Err(SubmitError::Full(_)) = front.send(n) {
-                            spin_loop();
-                        }
-                    }
-                }
-            });
-            let mut resident = front.resident().expect("nobody combines any more");
-            assert_eq!(resident.with(|desk| desk.sum), share(ops) * count as u64);
-        });
-        row("front with a resident: post", effort, |ops| {
-            let front = MatcherHandle::new(Desk::default(), FrontLimits::default());
-            let mut resident = front.resident().expect("nobody else is there");
-            let serving = thread::spawn(move || {
-                while resident.serve_wait(256) > 0 {}
-                resident.with(|desk| desk.sum)
-            });
-            threads(count, |_| {
-                let front = front.clone();
-                move || {
-                    for n in 0..share(ops) {
-                        while let Err(SubmitError::Full(_)) = front.post(n) {
-                            thread::yield_now();
-                        }
-                    }
-                }
-            });
-            front.close();
-            assert_eq!(serving.join().expect("the resident ends well"), share(ops) * count as u64);
-        });
-        row("peer: Mutex<object>, lock and apply", effort, |ops| {
-            let desk = Arc::new(Mutex::new(Desk::default()));
-            threads(count, |_| {
-                let desk = desk.clone();
-                move || {
-                    for n in 0..share(ops) {
-                        black_box(desk.lock().unwrap_or_else(PoisonError::into_inner).apply(n));
-                    }
-                }
-            });
-            assert_eq!(desk.lock().unwrap_or_else(PoisonError::into_inner).sum, share(ops) * count as u64);
-        });
-    }
-}
-
 /// A view as the console reads it.
 #[derive(Clone)]
 struct Figures([u64; 16]);
@@ -437,7 +350,6 @@ fn main() {
     physical(effort);
     alone(effort);
     rings_across(effort);
-    front_against_mutex(effort);
     views(effort);
     println!("\nload average at the end {}", load());
 }

@@ -115,8 +115,9 @@ fn bootstrap(cell: &CellHandle) {
     let account = payload::account(&AccountProfile::new("web", Delivery::View));
     let wait = |input: &Input<'_>| cell.submit(TENANT, input).wait().expect("taken");
     wait(&Input::Admin(Admin::Account { account: AccountId(1), profile: &account }));
-    let policy = policy::parse("pipeline.toml", &one_queue("offer_timeout = '10s'\nwrap_up = '3s'")).expect("the bench's policy");
-    wait(&Input::Admin(Admin::Policy { hash: [1; 32], plan: &policy::encode(&policy) }));
+    let policy = policy::WholePolicy::parse("pipeline.toml", &one_queue("offer_timeout = '10s'\nwrap_up = '3s'"))
+        .expect("the bench's policy");
+    wait(&Input::Admin(Admin::Policy { hash: [1; 32], plan: &policy.encode(1) }));
     for seat in 1..=variable("TIDEGATE_BENCH_SEATS", 200) {
         let profile = AgentProfile {
             name: format!("agent {seat}"),

@@ -406,11 +406,11 @@ fn payloads() -> Vec<(String, Vec<u8>)> {
         answers: Some(5),
         ..AccountProfile::new("web", Delivery::Push)
     };
-    let policy = policy::parse("policy.toml", POLICIES[0]).expect("the policy is good");
+    let policy = policy::WholePolicy::parse("policy.toml", POLICIES[0]).expect("the policy is good");
     vec![
         ("agent".into(), payload::agent(&agent)),
         ("account".into(), payload::account(&account)),
-        ("policy".into(), payload::policy(&policy)),
+        ("policy".into(), policy.encode(1)),
     ]
 }
 

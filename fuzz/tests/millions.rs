@@ -1,13 +1,13 @@
 //! Ten million inputs of a busy floor under an auditor that believes outputs only: whoever owns a contact, it is one; a seat never
 //! has more than its units; an offer ends once; a returned contact keeps its seniority; every contact leaves once.
 //!
-//! The population (`tidegate_core::rig`) repeats, forges, transfers, picks, leaves early and loses its link; policies are swapped all the
+//! The population (`tidegate_harness::audit`) repeats, forges, transfers, picks, leaves early and loses its link; policies are swapped all the
 //! while. `TIDEGATE_AUDITED_INPUTS` says how many (`./verify --nightly` gives 10,000,000; a few without it), `TIDEGATE_NIGHTLY=1` in release makes it a
 //! thousand million; `TIDEGATE_SEED` gives another life. The machine's own check of its state runs now and then beside it.
 
-use tidegate_core::rig::auditor::Auditor;
-use tidegate_core::rig::{OTHER_POLICY, POLICY, Rig, RigConfig};
 use tidegate_core::{Guard, Tenant};
+use tidegate_harness::audit::auditor::Auditor;
+use tidegate_harness::audit::{OTHER_POLICY, POLICY, Rig, RigConfig};
 use tidegate_model::limits::Limits;
 use tidegate_model::{Seq, TenantId, Timestamp, codec};
 

@@ -6,7 +6,7 @@
 //! are the floor's ([`tidegate_sim::floor`]), so that it must come to the same [`Counts`] and the same decisions. Not included:
 //! messages within a conversation, the log's codec and the disk. It holds for scenarios with one demand and one group.
 
-use tidegate_core::{Guard, SEM_VERSION, Tenant, payload, policy};
+use tidegate_core::{Guard, SEM_VERSION, Tenant, payload};
 use tidegate_matcher::guard::catch_plan;
 use tidegate_model::input::{Admin, ContactRequest, FirstOwner, Inbound, InboundAct, Input, SeatAct, SeatInput};
 use tidegate_model::limits::Limits;
@@ -133,7 +133,7 @@ impl Floor {
         // As a node does at its first start.
         floor.put(0, Input::Admin(Admin::Version(SEM_VERSION)));
         floor.put(0, Input::Admin(Admin::Account { account: ACCOUNT, profile: &payload::account(&account) }));
-        floor.put(0, Input::Admin(Admin::Policy { hash: [1; 32], plan: &policy::encode(setup.policy()) }));
+        floor.put(0, Input::Admin(Admin::Policy { hash: [1; 32], plan: &setup.policy().encode(1) }));
         let skills = group.skills.iter().map(|(skill, level)| Requirement { skill: skill.clone(), level: Level(*level) });
         let profile = payload::agent(&AgentProfile {
             name: group.name.clone(),

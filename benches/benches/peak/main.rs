@@ -152,7 +152,7 @@ fn peak(night: &Night, spinners: usize, is_lock_free: bool) {
     });
     let ledger = occasional.read(|router| router.tenant().check().map(|()| router.tenant().ledger())).expect("a sound state");
     assert_eq!(ledger.offered, night.visits.len() as u64);
-    let served = occasional.read(|router| router.tenant().exit_totals().get("served"));
+    let served = occasional.read(|router| router.tenant().ledger().exits.get("served"));
     assert!(served > ledger.offered / 4, "{ledger:?}");
     let latencies: Histogram<u64> = played.iter().map(|(latencies, _)| latencies.clone()).sum();
     let cpu_ns = played.iter().map(|(_, cpu)| cpu).sum::<u64>() / latencies.len();

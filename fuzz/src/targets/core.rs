@@ -3,7 +3,7 @@
 //! Properties: reading is total; every fault names a line that exists and says what is wrong; what is accepted passes the
 //! machine's own check, travels through its encoding unchanged, and means the same when written by anybody.
 
-use tidegate_core::{payload, policy};
+use tidegate_core::{SEM_VERSION, payload, policy};
 
 /// Any text as a policy file.
 ///
@@ -11,10 +11,10 @@ use tidegate_core::{payload, policy};
 /// When a fault names no place or no problem, or an accepted policy fails the machine's check or its own encoding.
 pub fn policy_text(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };
-    match policy::parse("policy.toml", text) {
+    match policy::WholePolicy::parse("policy.toml", text) {
         Ok(read) => {
-            assert_eq!(policy::check(&read), Ok(()), "an accepted policy fails the check");
-            assert_eq!(payload::read_policy(&policy::encode(&read)), Some(read), "a policy changes on its way");
+            assert_eq!(read.check(), Ok(()), "an accepted policy fails the check");
+            assert_eq!(policy::WholePolicy::decode(&read.encode(SEM_VERSION)), Some(read), "a policy changes on its way");
         }
         Err(errors) => {
             assert!(!errors.0.is_empty(), "refused without a fault");
@@ -37,17 +37,20 @@ pub fn payloads(data: &[u8]) {
     if let Some(profile) = payload::read_account(data) {
         assert_eq!(payload::read_account(&payload::account(&profile)), Some(profile), "an account's profile changes on its way");
     }
+    // Judged, whatever it is: an entry may carry anything.
     if let Some(read) = policy::WholePolicy::decode(data).filter(|read| read.check().is_ok()) {
         // The tagged format may be a few bytes longer than the input.
-        let again = read.encode(tidegate_core::SEM_VERSION);
+        let again = read.encode(SEM_VERSION);
         assert!(
-            again.len() > payload::PAYLOAD_BYTES_MAX || policy::WholePolicy::decode(&again) == Some(read),
+            again.len() > payload::PAYLOAD_BYTES_MAX || policy::WholePolicy::decode(&again).as_ref() == Some(&read),
             "a policy changes on its way"
         );
-    }
-    if let Some(read) = payload::read_policy(data) {
-        // Judged, whatever it is: an entry may carry anything.
-        let _verdict = policy::check(&read);
-        assert_eq!(payload::read_policy(&policy::encode(&read)), Some(read), "a policy changes on its way");
+        if data[0] < again[0] {
+            let again = read.encode(1);
+            assert!(
+                again.len() > payload::PAYLOAD_BYTES_MAX || policy::WholePolicy::decode(&again) == Some(read),
+                "a policy changes on its way through an old format"
+            );
+        }
     }
 }

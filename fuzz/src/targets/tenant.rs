@@ -114,7 +114,7 @@ pub fn reach(bytes: &[u8]) -> Reach {
     let mut choices = Choices::new(bytes);
     let fuel = [1, 2, 8, 64, 2_048][choices.below(5)];
     let mut rig = Rig::new(fuel);
-    let plans = POLICIES.map(|text| policy::encode(&policy::parse("policy.toml", text).expect("the policies are good")));
+    let plans = POLICIES.map(|text| policy::WholePolicy::parse("policy.toml", text).expect("the policies are good").encode(1));
     rig.prologue(&plans[0]);
     for _ in 0..STEPS_MAX {
         if choices.is_done() {

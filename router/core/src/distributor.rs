@@ -23,7 +23,7 @@ use crate::policy::capacity::{Capacity, Doing, Held};
 use crate::policy::peak::{Peak, Queues};
 use crate::policy::plan::{self, LenderPlan, Plan};
 use crate::policy::wait::{self, Wait, WaitDue};
-use crate::policy::{Options, PeakAction, PeakOffer, PeakPlan, PolicyFault};
+use crate::policy::{PeakAction, PeakOffer, PolicyFault};
 use crate::routing::{Rounds, Watches, steps};
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
@@ -190,16 +190,6 @@ impl Distributor {
             dialled_for: BTreeSet::new(),
             staffed_elsewhere: BTreeSet::new(),
         })
-    }
-
-    /// Replaces the default options of the policy.
-    pub fn set_options(&mut self, options: Options) {
-        self.plan.set_options(options);
-    }
-
-    /// Gives it the policy's peak plans. They start switched off.
-    pub fn set_peak_plans(&mut self, plans: Vec<PeakPlan>, now: Timestamp) {
-        self.peak.replace(plans, &self.plan, now);
     }
 
     /// Switches a peak plan on for this long, or off for zero. An unknown name changes nothing.
@@ -556,7 +546,7 @@ impl Distributor {
             if self.ai_agents.contains(&seat) {
                 self.market.ticket_exclude(ticket, seat);
             } else {
-                self.exclusions.add(&mut self.market, ticket, seat, false, now, self.plan.policy.options.exclude_for);
+                self.exclusions.add(&mut self.market, ticket, seat, false, now, self.plan.policy.exclude_for);
                 self.review(ticket, now);
             }
         }

@@ -37,7 +37,6 @@
 
 extern crate alloc;
 
-mod compat;
 mod dedup;
 mod dirty;
 pub mod distributor;
@@ -51,8 +50,6 @@ mod liveness;
 mod pacer;
 pub mod payload;
 pub mod policy;
-#[cfg(feature = "rig")]
-pub mod rig;
 mod routing;
 mod sections;
 mod slab;
@@ -62,7 +59,6 @@ mod timers;
 /// Shared with other Tidegate crates only; not covered by the compatibility promise.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::compat::{NewerExits, exit_totals};
     pub use crate::distributor::direct::Direct;
     pub use crate::distributor::outbound::Dialling;
     pub use crate::embed::call::{EMBEDDED_ACCOUNT, Found, embedded_account, give_inputs, look_up};
@@ -78,20 +74,10 @@ pub mod internal {
     pub use crate::tenant::ai_changes::ai_timelines;
     pub use crate::tenant::behaviours::{EndedContact, Progress, Unfinished, Walk};
     pub use crate::tenant::behaviours::{behaviour_progress, ended_contact, unfinished_behaviours};
-    pub use crate::tenant::campaign::{attempt, campaign_pacer, campaigns, is_campaign_contact, ringing, whole_ledger};
+    pub use crate::tenant::campaign::{attempt, campaign_pacer, campaigns, is_campaign_contact, ledger_with_campaigns, ringing};
     pub use crate::tenant::capacity::free_units;
     pub use crate::tenant::identity::holders_of;
     pub use crate::tenant::mail::mail_accounts;
-
-    /// A policy's `[agent_levels]`.
-    pub fn agent_levels(policy: &crate::policy::WholePolicy) -> &AgentLevels {
-        &policy.agent_levels
-    }
-
-    /// Replaces them.
-    pub fn set_agent_levels(policy: &mut crate::policy::WholePolicy, levels: AgentLevels) {
-        policy.agent_levels = levels;
-    }
 
     /// The agents' levels in the decisions that an explainer has seen.
     pub fn levels_seen(explainer: &crate::explain::Explainer) -> LevelsSeen {

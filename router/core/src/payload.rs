@@ -3,12 +3,8 @@
 //! Encoded by postcard behind one version byte. They are rare and small, so a library's encoding is right for them; hot
 //! entries have the flat codec of `tidegate_model::codec`.
 
-pub(crate) mod v1;
-pub(crate) mod v2;
-mod whole;
-
-pub use crate::compat::{encode as policy, read_policy, read_policy_with_options, read_policy_with_peak_plans};
-pub(crate) use whole::{read_policy_at, read_stored_policy, read_whole_policy, whole_policy};
+pub(crate) mod layout;
+pub(crate) mod policy;
 
 use alloc::vec::Vec;
 use serde::Serialize;
@@ -17,7 +13,7 @@ use tidegate_model::policy::{AccountProfile, AgentProfile};
 
 /// Version of the agents' encoding.
 const AGENT: u8 = 1;
-/// Version of the accounts' encoding; those of versions 1 and 2 are read, too.
+/// Version of the accounts' encoding. [`crate::tenant::upgrade`] reads the earlier ones.
 const ACCOUNT: u8 = 3;
 /// Longest payload, in bytes.
 pub const PAYLOAD_BYTES_MAX: usize = 256 * 1024;
@@ -57,9 +53,5 @@ pub fn read_agent(bytes: &[u8]) -> Option<AgentProfile> {
 
 /// Reads `Admin::Account`.
 pub fn read_account(bytes: &[u8]) -> Option<AccountProfile> {
-    match bytes.first()? {
-        1 => decode::<v1::Account>(1, bytes).map(AccountProfile::from),
-        2 => decode::<v2::Account>(2, bytes).map(AccountProfile::from),
-        _ => decode(ACCOUNT, bytes),
-    }
+    decode(ACCOUNT, bytes).or_else(|| crate::tenant::upgrade::payload::read_account(bytes))
 }

@@ -105,7 +105,7 @@ fn install() {
     }));
 }
 
-pub(crate) fn text(payload: &(dyn Any + Send)) -> &str {
+fn text(payload: &(dyn Any + Send)) -> &str {
     if let Some(text) = payload.downcast_ref::<&'static str>() {
         text
     } else if let Some(text) = payload.downcast_ref::<String>() {
@@ -116,7 +116,7 @@ pub(crate) fn text(payload: &(dyn Any + Send)) -> &str {
 }
 
 /// Drops a payload; one that panics while it is dropped is leaked rather than let out of the guard.
-pub(crate) fn discard(payload: Box<dyn Any + Send>) {
+fn discard(payload: Box<dyn Any + Send>) {
     let depth = Depth::enter();
     let outcome = panic::catch_unwind(AssertUnwindSafe(move || drop(payload)));
     drop(depth);

@@ -6,8 +6,8 @@
 //! - [`market::Market`] holds waiting contacts (tickets) and agents (seats), and selects pairs. It is single-threaded and
 //!   deterministic, and needs only `alloc`.
 //! - [`market::LaneSpec`] describes a lane: the contacts of one queue that need the same skills.
-//! - `front::MatcherHandle` lets many threads submit to one object, such as a market, while one thread at a time decides.
-//!   It and the other concurrent modules need the feature `std`, and each states its own progress guarantee.
+//! - `ring`, `reply` and `view` pass requests, answers and published state between threads. They and the other concurrent modules
+//!   need the feature `std`, and each states its own progress guarantee.
 //!
 //! ```
 //! use tidegate_matcher::market::{Exclusions, LaneSpec, Market, MarketLimits, Skill, TicketSpec};
@@ -43,7 +43,6 @@ extern crate alloc;
 extern crate std;
 
 // The market.
-mod compat;
 pub mod market;
 mod pages;
 #[cfg(target_has_atomic = "64")]
@@ -54,7 +53,6 @@ pub mod room;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::market::direct::{allows_direct, assign_or_insert, give_and_assign};
-    pub use crate::market::scoring::Scoring;
     pub use crate::pages::{grow, release_zeroes, reserved};
     #[cfg(target_has_atomic = "64")]
     pub use crate::replicated::{Deterministic, Handle, LogPlant, share};
@@ -66,8 +64,6 @@ pub mod internal {
 pub mod allocator;
 #[cfg(feature = "std")]
 pub mod fence;
-#[cfg(feature = "std")]
-pub mod front;
 #[cfg(feature = "std")]
 pub mod guard;
 pub mod primitive;

@@ -216,11 +216,6 @@ impl<A: Send> ReplySlots<A> {
         told
     }
 
-    /// Wakes whoever sleeps on a ticket's slot, for nothing; true when somebody slept.
-    pub(crate) fn nudge(&self, ticket: Ticket) -> bool {
-        self.shared.slots[ticket.slot as usize].bell.ring()
-    }
-
     /// Slots claimed now.
     pub fn claimed(&self) -> usize {
         self.shared.claimed.load(Ordering::Relaxed).min(self.shared.limit)
@@ -369,26 +364,8 @@ impl<A: Send> Reply<A> {
     ///
     /// [`NoAnswer`] when the operation was given up.
     pub fn wait(mut self) -> Result<A, NoAnswer> {
-        self.wait_helping(|| {})
-    }
-
-    /// [`wait`](Self::wait) that calls `help` each time before it sleeps and each time it was woken without an outcome.
-    pub(crate) fn wait_helping(&mut self, help: impl FnMut()) -> Result<A, NoAnswer> {
-        let early = self.shared.slots[self.ticket.slot as usize].bell.wait(SPINS, self.shared.settling(self.ticket, help));
+        let early = self.shared.slots[self.ticket.slot as usize].bell.wait(SPINS, self.shared.settling(self.ticket));
         self.taken(early)
-    }
-
-    /// The polling form of [`wait_helping`](Self::wait_helping).
-    ///
-    /// # Panics
-    ///
-    /// When polled again after it was ready.
-    pub(crate) fn poll_helping(&mut self, cx: &mut Context<'_>, help: impl FnMut()) -> Poll<Result<A, NoAnswer>> {
-        assert!(self.open, "a reply was polled after it had been taken");
-        match self.shared.slots[self.ticket.slot as usize].bell.poll(cx, self.shared.settling(self.ticket, help)) {
-            Some(early) => Poll::Ready(self.taken(early)),
-            None => Poll::Pending,
-        }
     }
 
     /// The outcome that has been found. Only now, when the bell is let go, is the slot freed: the next caller sleeps on the same bell.
@@ -400,17 +377,11 @@ impl<A: Send> Reply<A> {
 }
 
 impl<A> Shared<A> {
-    /// Caller only: looks for an outcome, helps when there is none, and looks again. It takes nothing: see [`Reply::taken`].
-    fn settling(&self, ticket: Ticket, mut help: impl FnMut()) -> impl FnMut() -> Option<Option<Result<A, NoAnswer>>> {
-        let settled = move || matches!(self.slots[ticket.slot as usize].word.load(Ordering::Relaxed) & STATE, ANSWERED | ABANDONED);
+    /// Caller only: looks for an outcome. It takes nothing: see [`Reply::taken`].
+    fn settling(&self, ticket: Ticket) -> impl FnMut() -> Option<Option<Result<A, NoAnswer>>> {
         move || {
-            if !settled() {
-                help();
-                if !settled() {
-                    return None;
-                }
-            }
-            Some(if planted(Plant::ReplyFreedUnderTheBell) { self.take(ticket) } else { None })
+            let is_settled = matches!(self.slots[ticket.slot as usize].word.load(Ordering::Relaxed) & STATE, ANSWERED | ABANDONED);
+            is_settled.then(|| if planted(Plant::ReplyFreedUnderTheBell) { self.take(ticket) } else { None })
         }
     }
 }
@@ -422,7 +393,12 @@ impl<A: Send> Future for Reply<A> {
     ///
     /// When polled again after it was ready.
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        self.get_mut().poll_helping(cx, || {})
+        let this = self.get_mut();
+        assert!(this.open, "a reply was polled after it had been taken");
+        match this.shared.slots[this.ticket.slot as usize].bell.poll(cx, this.shared.settling(this.ticket)) {
+            Some(early) => Poll::Ready(this.taken(early)),
+            None => Poll::Pending,
+        }
     }
 }
 

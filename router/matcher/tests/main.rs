@@ -3,7 +3,6 @@
 #[cfg(all(feature = "std", not(shuttle)))]
 #[path = "edges_support/block_on.rs"]
 mod block_on;
-mod edges_front;
 mod edges_guard;
 mod edges_ring;
 mod edges_signals;
@@ -11,7 +10,6 @@ mod edges_signals;
 mod edges_support;
 mod loom_credits;
 mod loom_fence;
-mod loom_front;
 mod loom_replicated;
 mod loom_reply;
 mod loom_ring;

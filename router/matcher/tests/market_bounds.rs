@@ -2,8 +2,8 @@
 
 use tidegate_matcher::market::{
     AFFINITY_MAX_MS, BoundsError, COST_MAX_MS, Exclusions, LEVEL_SCORE_MAX_MS, LaneSpec, Market, MarketLimits, Need, OVERDUE,
-    PREFERENCES_MAX_MS, Preference, REQUIRES_MAX, Rule, SHARE_WEIGHT_MAX_MS, Skill, TicketSpec, Tier, WEIGHT_MAX_MS, check_bounds,
-    check_cost, level_units_max,
+    PREFERENCES_MAX_MS, Preference, REQUIRES_MAX, Rule, SHARE_WEIGHT_MAX_MS, Skill, TicketSpec, Tier, WEIGHT_MAX_MS, check_cost,
+    level_units_max,
 };
 use tidegate_model::policy::{SLOPE_MAX_Q16, Selection, WAIT_CAP_MS};
 use tidegate_model::{ContactId, Level, Millis, QueueName, SeatId, SkillName, Timestamp};
@@ -34,14 +34,14 @@ fn check(limit: i64, error: impl Fn(i64) -> BoundsError, with: impl Fn(i64) -> R
 #[test]
 fn each_limit_holds_at_it_one_above_ten_times_above() {
     let rule = steepest(Selection::BestSkilled);
-    check(SLOPE_MAX_Q16, BoundsError::Slope, |v| check_bounds(&rule, 0, v, 1));
-    check(WEIGHT_MAX_MS, BoundsError::QueueWeight, |v| check_bounds(&rule, v, 1, 1));
-    check(-WEIGHT_MAX_MS, BoundsError::QueueWeight, |v| check_bounds(&rule, v, 1, 1));
-    check(SLOPE_MAX_Q16, BoundsError::IdleSlope, |v| check_bounds(&Rule { idle_slope_q16: v, ..rule }, 0, 1, 1));
+    check(SLOPE_MAX_Q16, BoundsError::Slope, |v| rule.check_bounds(0, v, 1));
+    check(WEIGHT_MAX_MS, BoundsError::QueueWeight, |v| rule.check_bounds(v, 1, 1));
+    check(-WEIGHT_MAX_MS, BoundsError::QueueWeight, |v| rule.check_bounds(v, 1, 1));
+    check(SLOPE_MAX_Q16, BoundsError::IdleSlope, |v| Rule { idle_slope_q16: v, ..rule }.check_bounds(0, 1, 1));
     for limit in [AFFINITY_MAX_MS, -AFFINITY_MAX_MS] {
-        check(limit, BoundsError::Affinity, |v| check_bounds(&Rule { affinity_ms: v, ..rule }, 0, 1, 1));
+        check(limit, BoundsError::Affinity, |v| Rule { affinity_ms: v, ..rule }.check_bounds(0, 1, 1));
     }
-    check(SHARE_WEIGHT_MAX_MS, BoundsError::ShareWeight, |v| check_bounds(&Rule { share_weight_ms: v, ..rule }, 0, 1, 1));
+    check(SHARE_WEIGHT_MAX_MS, BoundsError::ShareWeight, |v| Rule { share_weight_ms: v, ..rule }.check_bounds(0, 1, 1));
     for limit in [COST_MAX_MS, -COST_MAX_MS] {
         check(limit, BoundsError::Cost, check_cost);
     }
@@ -49,17 +49,17 @@ fn each_limit_holds_at_it_one_above_ten_times_above() {
         let most = level_units_max(selection);
         let error = |weight_ms| BoundsError::LevelScore { weight_ms, most };
         let rule = steepest(selection);
-        check(LEVEL_SCORE_MAX_MS / most, error, |v| check_bounds(&Rule { level_weight_ms: v, ..rule }, 0, 1, 1));
+        check(LEVEL_SCORE_MAX_MS / most, error, |v| Rule { level_weight_ms: v, ..rule }.check_bounds(0, 1, 1));
     }
-    check(REQUIRES_MAX as i64, |v| BoundsError::Requires(v as usize), |v| check_bounds(&rule, 0, 1, v as usize));
-    assert_eq!(check_bounds(&rule, 0, 0, 1), Err(BoundsError::Slope(0)));
-    assert_eq!(check_bounds(&Rule { idle_slope_q16: -1, ..rule }, 0, 1, 1), Err(BoundsError::IdleSlope(-1)));
-    assert_eq!(check_bounds(&Rule { level_weight_ms: -1, ..rule }, 0, 1, 1), Err(BoundsError::LevelWeight(-1)));
+    check(REQUIRES_MAX as i64, |v| BoundsError::Requires(v as usize), |v| rule.check_bounds(0, 1, v as usize));
+    assert_eq!(rule.check_bounds(0, 0, 1), Err(BoundsError::Slope(0)));
+    assert_eq!(Rule { idle_slope_q16: -1, ..rule }.check_bounds(0, 1, 1), Err(BoundsError::IdleSlope(-1)));
+    assert_eq!(Rule { level_weight_ms: -1, ..rule }.check_bounds(0, 1, 1), Err(BoundsError::LevelWeight(-1)));
     // No combination of what the limits admit reaches a hostile extreme.
     for v in [i64::MIN, i64::MAX] {
-        assert!(check_bounds(&rule, v, 1, 1).is_err() && check_bounds(&rule, 0, v, 1).is_err() && check_cost(v).is_err());
-        assert!(check_bounds(&Rule { level_weight_ms: v, ..rule }, 0, 1, 1).is_err());
-        assert!(check_bounds(&Rule { affinity_ms: v, ..rule }, 0, 1, 1).is_err());
+        assert!(rule.check_bounds(v, 1, 1).is_err() && rule.check_bounds(0, v, 1).is_err() && check_cost(v).is_err());
+        assert!(Rule { level_weight_ms: v, ..rule }.check_bounds(0, 1, 1).is_err());
+        assert!(Rule { affinity_ms: v, ..rule }.check_bounds(0, 1, 1).is_err());
     }
 }
 

@@ -1,6 +1,6 @@
 //! shuttle: the edges together, on more threads than loom can explore.
 //!
-//! The pipeline of a cell in small: producers with credits hand operations to the front; the resident combiner numbers
+//! The pipeline of a cell in small: producers with credits hand operations to an MPSC ring; the proposer numbers
 //! them and passes each batch on through an SPSC ring; the log thread "flushes", raises the commit watermark and passes on;
 //! the last thread emits under the term fence, publishes a view, and answers through reply slots. Random schedules and
 //! PCT (probabilistic concurrency testing: finds a bug of depth d with a known probability). Shuttle is sequentially
@@ -10,11 +10,10 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use tidegate_matcher::fence::TermFence;
-use tidegate_matcher::front::{FrontLimits, MatcherHandle, Sequential};
 use tidegate_matcher::primitive::planted::{self, Plant};
 use tidegate_matcher::primitive::sync::{Arc, AtomicU64, Ordering, thread};
 use tidegate_matcher::reply::{ReplySlots, Responder};
-use tidegate_matcher::ring::{Credit, Credits, spsc};
+use tidegate_matcher::ring::{Credit, Credits, mpsc, spsc};
 use tidegate_matcher::view::view;
 use tidegate_matcher::watermark::Watermark;
 
@@ -29,28 +28,10 @@ struct Asked {
     credit: Credit,
 }
 
-/// A numbered operation, after the front.
+/// A numbered operation.
 struct Entry {
     sequence: u64,
     asked: Asked,
-}
-
-/// Numbers operations and keeps them for the log.
-#[derive(Default)]
-struct Proposer {
-    last: u64,
-    batch: Vec<Entry>,
-}
-
-impl Sequential for Proposer {
-    type Op = Asked;
-    type Answer = u64;
-
-    fn apply(&mut self, asked: Asked) -> u64 {
-        self.last += 1;
-        self.batch.push(Entry { sequence: self.last, asked });
-        self.last
-    }
 }
 
 /// What is only true if the parts keep their promises.
@@ -64,7 +45,8 @@ struct World {
 
 fn pipeline() {
     let world = Arc::new(World::default());
-    let front = MatcherHandle::new(Proposer::default(), FrontLimits { ring: 4, callers: 4, batch: 2 });
+    let (to_proposer, mut proposer_in) = mpsc::ring::<(Asked, Responder<u64>)>(4);
+    let numbers = ReplySlots::<u64>::new(PRODUCERS as usize);
     let (mut to_log, mut log_in) = spsc::ring::<Entry>(2);
     let (mut to_egress, mut egress_in) = spsc::ring::<Entry>(1);
     let mark = Watermark::new(0);
@@ -74,16 +56,20 @@ fn pipeline() {
 
     let producers: Vec<_> = (0..PRODUCERS)
         .map(|from| {
-            let (front, mark, replies, seen, world) = (front.clone(), mark.clone(), replies.clone(), seen.clone(), world.clone());
+            let to_proposer = to_proposer.clone();
+            let numbers = numbers.clone();
+            let (mark, replies, seen, world) = (mark.clone(), replies.clone(), seen.clone(), world.clone());
             thread::spawn(move || {
-                // The allowances sum to less than the front's ring, so it is never full.
+                // The allowances sum to less than the proposer's ring, so it is never full.
                 let credits = Credits::new(1);
                 let mut last = 0;
                 for _ in 0..EACH {
                     let credit = credits.take_wait();
                     let (reply, outcome) = replies.claim_pair().expect("one slot a producer");
                     let asked = Asked { from, outcome, credit };
-                    let sequence = front.call(asked).expect("credits keep the ring open").expect("nothing panics");
+                    let (number, numbered) = numbers.claim_pair().expect("one slot a producer");
+                    assert!(to_proposer.push((asked, numbered)).is_ok(), "credits keep the ring open");
+                    let sequence = number.wait().expect("the proposer answers");
                     assert!(sequence > last, "a producer's operations are numbered in its order");
                     last = sequence;
                     mark.wait(sequence).expect("the log does not fail");
@@ -97,26 +83,19 @@ fn pipeline() {
         })
         .collect();
 
-    let resident = {
-        let mut resident = front.resident().unwrap_or_else(|| {
-            // A producer may be combining already; it will not for long, and its batch stays in the object.
-            loop {
-                thread::yield_now();
-                if let Some(resident) = front.resident() {
-                    break resident;
-                }
+    let proposer = thread::spawn(move || {
+        let mut taken = Vec::new();
+        let mut batch = Vec::new();
+        let mut sequence = 0;
+        while proposer_in.wait_batch(&mut taken, 2) > 0 {
+            for (asked, numbered) in taken.drain(..) {
+                sequence += 1;
+                batch.push(Entry { sequence, asked });
+                numbered.answer(sequence).expect("the producer waits");
             }
-        });
-        thread::spawn(move || {
-            loop {
-                let mut batch = resident.with(|proposer| std::mem::take(&mut proposer.batch));
-                assert!(to_log.push_all_wait(&mut batch), "the log left early");
-                if resident.serve_wait(2) == 0 {
-                    return;
-                }
-            }
-        })
-    };
+            assert!(to_log.push_all_wait(&mut batch), "the log left early");
+        }
+    });
 
     let log = {
         let (mark, world) = (mark.clone(), world.clone());
@@ -167,53 +146,15 @@ fn pipeline() {
 
     let allowances: Vec<_> = producers.into_iter().map(|p| p.join().expect("a producer ends well")).collect();
     raising.join().expect("the raiser ends well");
-    front.close();
-    resident.join().expect("the resident ends well");
+    to_proposer.close();
+    proposer.join().expect("the proposer ends well");
     log.join().expect("the log ends well");
     egress.join().expect("egress ends well");
     assert!(allowances.iter().all(|credits| credits.left() == 1), "a credit was lost");
-    assert_eq!((mark.durable(), front.len(), front.callers(), replies.claimed()), (ALL, 0, 0, 0));
+    assert_eq!((mark.durable(), to_proposer.len(), numbers.claimed(), replies.claimed()), (ALL, 0, 0, 0));
     assert_eq!(*seen.read(), ALL);
 }
 
-/// Adds up.
-struct Adder(u64);
-
-impl Sequential for Adder {
-    type Op = u64;
-    type Answer = u64;
-
-    fn apply(&mut self, op: u64) -> u64 {
-        self.0 += op;
-        self.0
-    }
-}
-
-/// Six threads, no resident, one operation a batch: callers, leavers and people who change their mind.
-fn combining() {
-    let front = MatcherHandle::new(Adder(0), FrontLimits { ring: 6, callers: 6, batch: 1 });
-    let handles: Vec<_> = (0..6_u32)
-        .map(|n| {
-            let front = front.clone();
-            thread::spawn(move || {
-                let op = 1 << (4 * n);
-                match n % 3 {
-                    0 => assert_eq!(front.call(op).expect("room").expect("no panic") & (0xf * op), op),
-                    1 => front.send(op).expect("room"),
-                    _ => drop(front.submit(op).expect("room")),
-                }
-            })
-        })
-        .collect();
-    for handle in handles {
-        handle.join().expect("a submitter ends well");
-    }
-    assert_eq!(front.len(), 0, "an operation was left behind");
-    let mut resident = front.resident().expect("nobody combines any more");
-    assert_eq!(resident.with(|adder| adder.0), 0x11_1111, "an operation was lost or applied twice");
-}
-
-/// `TIDEGATE_SEED` chooses other schedules.
 fn seed() -> u64 {
     std::env::var("TIDEGATE_SEED").map_or(618, |seed| seed.parse().expect("a number"))
 }
@@ -241,16 +182,6 @@ fn pipeline_under_pct() {
     pct(pipeline, iterations(400, 100_000));
 }
 
-#[test]
-fn combining_under_random_schedules() {
-    random(combining, iterations(2_000, 400_000));
-}
-
-#[test]
-fn combining_under_pct() {
-    pct(combining, iterations(2_000, 400_000));
-}
-
 /// Demands that `body` fails within `count` schedules, half of them random and half PCT, once `plant` is in.
 fn must_fail(plant: Plant, body: fn(), count: usize) {
     let random = || planted::with(plant, || random(body, count / 2));
@@ -264,6 +195,4 @@ fn planted_bugs_are_caught() {
     must_fail(Plant::DoorbellNoRecheck, pipeline, 10_000);
     must_fail(Plant::FenceNoRecheck, pipeline, 60_000);
     must_fail(Plant::FenceNoDrain, pipeline, 10_000);
-    must_fail(Plant::FrontNoRecheck, combining, 20_000);
-    must_fail(Plant::FrontNoHeir, combining, 20_000);
 }

@@ -9,9 +9,6 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
-/// First version of the deciding code that takes annotations. Older nodes cannot read these entries, so check before logging one.
-pub const ANNOTATIONS_SINCE: u32 = crate::internal::since::ANNOTATIONS;
-
 /// A kind of annotation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -82,7 +79,7 @@ impl Annotation {
     /// The first version of the deciding code that takes this kind. Older nodes cannot read it, so check before logging one.
     pub const fn since(self) -> u32 {
         match self {
-            Self::Profile | Self::Tags => ANNOTATIONS_SINCE,
+            Self::Profile | Self::Tags => crate::internal::since::ANNOTATIONS,
             Self::Mail | Self::SignIn => crate::internal::since::OUTCOMES,
             Self::ToolCall | Self::Form | Self::Picture | Self::Choices | Self::Verified => crate::internal::since::AI_STEPS,
             Self::CallRecord | Self::Video | Self::VideoStarted | Self::VideoSignal => crate::internal::since::CALL_DETAILS,

@@ -8,9 +8,6 @@ use crate::output::Role;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
-/// First version of the deciding code that takes calls. Older nodes cannot read these entries, so check before logging one.
-pub const CALLS_SINCE: u32 = crate::internal::since::CALLS;
-
 /// What happened to a call.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -81,7 +78,7 @@ impl CallEvent {
         match self {
             Self::RecordingLost => crate::internal::since::LOST_RECORDINGS,
             Self::NotPlaced => crate::internal::since::UNPLACED_CALLBACKS,
-            _ if self as u8 <= Self::Speech as u8 => CALLS_SINCE,
+            _ if self as u8 <= Self::Speech as u8 => crate::internal::since::CALLS,
             _ => crate::internal::since::CALL_DETAILS,
         }
     }

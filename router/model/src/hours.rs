@@ -5,7 +5,7 @@
 //! repeats is open both times, one that it skips never comes.
 
 use crate::name::{QueueName, ReasonName};
-use crate::policy::{Closed, Policy};
+use crate::policy::{Closed, PolicyView};
 use crate::time::{Millis, Timestamp};
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -113,11 +113,11 @@ pub struct Closure {
 
 impl Closure {
     /// The closure of `queue` at `at`; none if it or its overflow is open. An unknown name means the default queue.
-    pub fn of(policy: &Policy, queue: QueueName, at: Timestamp) -> Option<Self> {
+    pub fn of(policy: PolicyView<'_>, queue: QueueName, at: Timestamp) -> Option<Self> {
         let named = |name: QueueName| policy.queues.iter().find(|queue| QueueName::of(&queue.name) == name);
         let mut queue = named(queue).or_else(|| named(QueueName::of(&policy.default_queue)))?;
         let mut closure = Self { at, opens_at: None, utc_offset_s: 0, takes_messages: false };
-        for _ in &policy.queues {
+        for _ in policy.queues {
             let hours = policy.hours.iter().find(|hours| queue.hours.as_ref() == Some(&hours.name) && !hours.is_open(at))?;
             if let Some(next) = hours.next_opening(at).filter(|next| closure.opens_at.is_none_or(|known| *next < known)) {
                 (closure.opens_at, closure.utc_offset_s) = (Some(next), hours.offset_s(next));

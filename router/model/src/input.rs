@@ -9,7 +9,7 @@ use crate::file::FileRef;
 use crate::identity::{Evidence, Witness};
 use crate::ids::{
     AccountId, CellId, ClaimId, CommandId, ContactId, ConversationId, CustomerId, EffectId, EventId, IdentityId, OfferId, SeatId,
-    TenantId, Term,
+    Term,
 };
 pub use crate::internal::behaviour::BehaviourStep;
 pub use crate::internal::campaign::CampaignChange;
@@ -202,7 +202,7 @@ pub enum InboundAct<'a> {
         /// Of which identity.
         identity: IdentityId,
     },
-    /// An e-mail, from [`MAIL_SINCE`](crate::mail::MAIL_SINCE) on.
+    /// An e-mail, from [`since::MAIL`](crate::internal::since::MAIL) on.
     Mail {
         /// The message.
         mail: Mail<'a>,
@@ -213,16 +213,16 @@ pub enum InboundAct<'a> {
         /// For how many minutes the account's replies are tried, from now on.
         retry_minutes: u16,
     },
-    /// An event of a call, from [`CALLS_SINCE`](crate::call::CALLS_SINCE) on.
+    /// An event of a call, from [`since::CALLS`](crate::internal::since::CALLS) on.
     Call(Call<'a>),
-    /// Recorded audio of a call, from [`CALLS_SINCE`](crate::call::CALLS_SINCE) on. It begins no contact.
+    /// Recorded audio of a call, from [`since::CALLS`](crate::internal::since::CALLS) on. It begins no contact.
     Recording {
         /// The file, durable already; never read by a decision.
         file: FileRef<'a>,
         /// Whether it is a message that the caller left.
         is_voicemail: bool,
     },
-    /// A platform creates, changes or cancels a contact, from [`TASKS_SINCE`](crate::task::TASKS_SINCE) on.
+    /// A platform creates, changes or cancels a contact, from [`since::TASKS`](crate::internal::since::TASKS) on.
     Task(crate::task::Task<'a>),
     /// The contact ends as failed, because a node has cut its call. From version 10 of the deciding code on.
     Fail,
@@ -415,7 +415,7 @@ pub enum SeatAct<'a> {
         /// Why.
         why: HandOver,
     },
-    /// Sends a finished e-mail to the customer of a claim, from [`MAIL_SINCE`](crate::mail::MAIL_SINCE) on.
+    /// Sends a finished e-mail to the customer of a claim, from [`since::MAIL`](crate::internal::since::MAIL) on.
     SendMail {
         /// The claim.
         claim: ClaimId,
@@ -614,13 +614,4 @@ pub enum Admin<'a> {
         /// How many contact ids. Offers and effects skip a multiple of it.
         contacts: u32,
     },
-}
-
-/// An input with its tenant: what a producer hands to the cell.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Addressed<'a> {
-    /// The tenant.
-    pub tenant: TenantId,
-    /// The input.
-    pub input: Input<'a>,
 }

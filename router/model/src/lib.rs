@@ -18,7 +18,6 @@ pub mod annotation;
 pub mod bucket;
 pub mod call;
 pub mod codec;
-mod compat;
 pub mod fair;
 pub mod file;
 pub mod hours;

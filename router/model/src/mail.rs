@@ -6,9 +6,6 @@
 use crate::codec::CodecError;
 use crate::file::FileRef;
 
-/// First version of the deciding code that takes e-mail. Older nodes cannot read these entries, so check before logging one.
-pub const MAIL_SINCE: u32 = crate::internal::since::MAIL;
-
 /// An e-mail inside an input. No decision reads it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]

@@ -1,15 +1,16 @@
-//! A routing policy as data: what `policy.toml` says once it has been read and validated.
+//! The parts of a routing policy as data: what `policy.toml` says once it has been read and validated.
 //!
-//! `tidegate-core` reads the text (with file, line and field in its errors), checks every rule and turns it into this
-//! value; the value travels in an entry and each replica compiles it to the plan it decides by. Every span is in whole
+//! `tidegate-core` reads the text (with file, line and field in its errors), checks every rule and joins these parts in a
+//! `WholePolicy`. That travels in an entry, and each replica compiles it to the plan it decides by. A type that derives
+//! `Serialize` is stored as it is, so it cannot gain a field; [`Queue`] and [`Step`] can. Every span is in whole
 //! milliseconds and every coefficient an integer: slopes are Q16 (65,536 = one millisecond of score a millisecond waited),
 //! other score terms are milliseconds of virtual wait shifted left by 16.
 
-pub use crate::compat::RANDOM_LEVEL_WEIGHT;
 use crate::hours::Hours;
-use crate::name::Level;
+use crate::name::{Level, SkillName};
 use crate::survey::Questions;
 use crate::time::Millis;
+use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
@@ -21,8 +22,8 @@ pub const SLOPE_MAX_Q16: i64 = 1 << 24;
 /// Waits are capped here in the score: 2^31 ms, some 24 days.
 pub const WAIT_CAP_MS: u64 = 1 << 31;
 
-/// Which seat an arriving contact gets among the eligible ones. For a random choice see [`Policy::select_at_random`].
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+/// Which seat an arriving contact gets among the eligible ones.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Selection {
     /// The seat that has been idle longest.
     #[default]
@@ -35,6 +36,8 @@ pub enum Selection {
     LeastLoaded,
     /// Each in turn: the seat whose latest contact was given to it longest ago, however long that took.
     RoundRobin,
+    /// A random one of the seats with the highest score. It weighs no levels.
+    Random,
 }
 
 /// A skill and the lowest level that will do.
@@ -47,13 +50,24 @@ pub struct Requirement {
 }
 
 /// Under which condition a relaxation step is passed over.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum SkipIf {
     /// Never: the step lasts its time.
     #[default]
     Never,
     /// When no signed-in seat has the skills of the step.
     NoSeat,
+    /// When none of the step's agents is Ready, busy or not.
+    NoReadyAgent,
+    /// When none of them can take the contact now.
+    NoFreeAgent,
+}
+
+impl SkipIf {
+    /// Whether it depends on who is available. The agents of a step that was skipped so may still take the contact later.
+    pub const fn is_by_availability(self) -> bool {
+        matches!(self, Self::NoReadyAgent | Self::NoFreeAgent)
+    }
 }
 
 /// One way for a seat to be right: it has these skills, and none of those.
@@ -84,7 +98,7 @@ pub struct Lender {
 }
 
 /// One relaxation step of a queue.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Step {
     /// The step's name: a policy swap keeps a waiting contact's step by it.
     pub name: String,
@@ -104,6 +118,19 @@ pub struct Step {
     pub lasts: Option<Millis>,
     /// When the step is passed over.
     pub skip_if: SkipIf,
+    /// Caps on the levels that the contact itself asks for, from this step on. Level 0 drops the skill; see [`EVERY_SKILL`].
+    pub relax: BTreeMap<String, Level>,
+    /// Only the contact's preferred agents with at least this score may serve at this step.
+    pub preferred_score: Option<u8>,
+}
+
+/// The key of [`Step::relax`] that means every skill.
+pub const EVERY_SKILL: &str = "*";
+
+/// What is left of a skill that a contact asks for under these [`Step::relax`] tables; none once it is dropped.
+pub fn relaxed<'a>(tables: impl Iterator<Item = &'a BTreeMap<String, Level>>, skill: SkillName, level: Level) -> Option<Level> {
+    let caps = tables.flatten().filter(|(name, _)| *name == EVERY_SKILL || SkillName::of(name) == skill);
+    caps.map(|(_, cap)| *cap).min().map_or(Some(level), |cap| (cap > Level(0)).then_some(cap.min(level)))
 }
 
 impl Step {
@@ -159,7 +186,7 @@ pub enum Order {
 }
 
 /// A queue.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Queue {
     /// The queue's name.
     pub name: String,
@@ -179,7 +206,7 @@ pub struct Queue {
     pub length_max: u32,
     /// An agent within this span is what its customers are promised; counts under [`Order::Promise`].
     pub promise: Option<Millis>,
-    /// Of a hundred waiting contacts so many may be its own; counts where [`Policy::share_weight_ms`] is not 0.
+    /// Of a hundred waiting contacts so many may be its own; counts where the policy's `share_weight_ms` is not 0.
     pub share_percent: u8,
     /// Its opening hours by name; none for always open.
     pub hours: Option<String>,
@@ -205,6 +232,61 @@ pub struct Queue {
     pub callback_attempts: u8,
     /// How long after a call that reached nobody the next one is due.
     pub callback_again_after: Millis,
+    /// Replaces the policy's selection.
+    pub selection: Option<Selection>,
+    /// To how many agents a contact is offered at once; at least one.
+    pub offer_to: u8,
+    /// New contacts go to the overflow queue while the expected wait is longer than this.
+    pub overflow_wait_over: Option<Millis>,
+    /// For how long after a served contact a message returns to its queue, class and agent; none for two minutes, or
+    /// seven days in an asynchronous queue.
+    pub follow_up_within: Option<Millis>,
+    /// Its further settings, if its conversations last days; none for a live queue.
+    pub asynchronous: Option<AsyncQueue>,
+    /// How many of its agents outbound campaigns leave free.
+    pub outbound_reserve: u16,
+}
+
+impl Queue {
+    /// What is left at this step of a skill that a contact asks for; none once it is dropped.
+    pub fn needed_level(&self, step: usize, skill: SkillName, level: Level) -> Option<Level> {
+        relaxed(self.steps.iter().take(step + 1).map(|step| &step.relax), skill, level)
+    }
+}
+
+/// The settings of a queue with `async = true`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct AsyncQueue {
+    /// For how much of the queue's opening time a woken contact waits for its assignee alone; none for the channel's default.
+    pub assignee_wait: Option<Millis>,
+    /// When an answered contact closes by itself.
+    pub auto_close: AutoClose,
+    /// Whether an agent gets an e-mail without having to accept it.
+    pub assigns_mail: bool,
+    /// Replaces `quiet_after` for e-mail.
+    pub mail_quiet_after: Option<Millis>,
+    /// Whether the queue's agents may read and take over each other's conversations.
+    pub has_team_access: bool,
+}
+
+impl AsyncQueue {
+    /// The assignee's wait for a chat, unless the queue sets its own.
+    pub const CHAT_WAIT: Millis = Millis(120_000);
+    /// The same for an e-mail.
+    pub const MAIL_WAIT: Millis = Millis(8 * 3_600_000);
+}
+
+/// When an answered contact closes by itself.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum AutoClose {
+    /// After `idle_close_after`, by the clock.
+    #[default]
+    WhenIdle,
+    /// Not at all.
+    Never,
+    /// After this much of the queue's opening time.
+    After(Millis),
 }
 
 /// A refusal rule: a request with the tag is never offered.
@@ -259,49 +341,19 @@ pub struct OrderRule {
     pub reopens: u8,
 }
 
-/// The basic settings of a policy. `tidegate_core::policy::WholePolicy` holds these and all later ones.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Policy {
-    /// The policy's name.
-    pub name: String,
-    /// Which seat an arriving contact gets.
-    pub selection: Selection,
-    /// How fast a seat's idle time counts in the score, Q16.
-    pub idle_slope_q16: i64,
-    /// Score of one level of skill, in milliseconds of virtual wait.
-    pub level_weight_ms: i64,
-    /// Score of being the preferred seat, in milliseconds of virtual wait.
-    pub affinity_ms: i64,
-    /// How long a contact waits for its preferred seat alone.
-    pub preferred_for: Millis,
-    /// A customer's last seat is preferred when he comes again within this span; zero for never.
-    pub last_seat_within: Millis,
-    /// A conversation without any event for this long is closed.
-    pub idle_close_after: Millis,
-    /// The queue of requests that name none (an account may name another).
-    pub default_queue: String,
-    /// The class of requests that name none.
-    pub default_class: String,
+/// The parts of a policy that code without `tidegate-core` looks up, such as channels and forms. `WholePolicy::view` lends them.
+#[derive(Clone, Copy, Debug)]
+pub struct PolicyView<'a> {
+    /// The queue of requests that name none.
+    pub default_queue: &'a String,
     /// All skills.
-    pub skills: Vec<String>,
+    pub skills: &'a [String],
     /// All classes.
-    pub classes: Vec<Class>,
+    pub classes: &'a [Class],
     /// All queues.
-    pub queues: Vec<Queue>,
-    /// Refusal rules.
-    pub refusals: Vec<Refusal>,
-    /// What a waiting contact above its queue's share is worth, in milliseconds of virtual wait; 0 for no shares.
-    pub share_weight_ms: i64,
-    /// By what waiting contacts are ordered across queues.
-    pub order: Order,
+    pub queues: &'a [Queue],
     /// Opening hours.
-    pub hours: Vec<Hours>,
-    /// What tags say of queue and class.
-    pub tags: Vec<TagRule>,
-    /// Who is asked how it went.
-    pub surveys: Vec<SurveyRule>,
-    /// Kinds of orders.
-    pub orders: Vec<OrderRule>,
+    pub hours: &'a [Hours],
 }
 
 /// What the roster says of an agent.
@@ -405,7 +457,7 @@ impl Default for Target {
 }
 
 /// The `[desk]` table of a policy file: what agents' desks show. It is versioned with the file and read by no decision, so it
-/// is not part of [`Policy`] nor of the entry that activates one.
+/// is not part of `WholePolicy` nor of the entry that activates one.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Desk {
     /// Reasons of a pause.

@@ -9,8 +9,6 @@ use crate::limits::REQUEST_SKILLS_MAX;
 use crate::{ClassName, ContactId, Level, Millis, QueueName, ReasonName, SeatId, SkillName, Timestamp};
 use alloc::vec::Vec;
 
-/// First version of the deciding code that takes tasks. Older nodes cannot read these entries, so check before logging one.
-pub const TASKS_SINCE: u32 = crate::internal::since::TASKS;
 /// Most preferred agents of one contact.
 pub const PREFERRED_AGENTS_MAX: usize = 20;
 /// The highest score of a preferred agent.
@@ -78,7 +76,7 @@ impl<'a> Task<'a> {
             return crate::internal::since::OWED_WORK;
         }
         let is_plain = self.starts_at.is_none() && self.timeout.is_none() && self.expected_n.is_none();
-        if is_plain { TASKS_SINCE } else { crate::internal::since::TASK_TIMES }
+        if is_plain { crate::internal::since::TASKS } else { crate::internal::since::TASK_TIMES }
     }
 }
 

@@ -9,8 +9,7 @@
 use crate::metrics::{Passage, ServiceLevel, Summary, WaitFigures};
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
-use tidegate_core::internal::{NewerExits, exit_totals};
-use tidegate_core::ledger::{EXITS, exit_place};
+use tidegate_core::ledger::ExitTotals;
 use tidegate_model::Millis;
 use tidegate_model::level::LevelCounts;
 use tidegate_model::record::Exit;
@@ -36,8 +35,28 @@ pub struct Counts {
     pub wait_of_served_ms: u64,
     /// Sum of the waits of those who hung up.
     pub wait_of_abandoned_ms: u64,
-    /// Contacts by exit, in the ledger's order.
-    pub exits: [u64; EXITS],
+    /// Contacts by exit.
+    #[serde(with = "exit_list")]
+    pub exits: ExitTotals,
+}
+
+/// Exit totals in a result file: a list of counts in the ledger's order. Zeros at the end are left out, down to the exits that every
+/// report has.
+mod exit_list {
+    use serde::de::Error;
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+    use tidegate_core::ledger::ExitTotals;
+
+    pub(super) fn serialize<S: Serializer>(totals: &ExitTotals, serializer: S) -> Result<S::Ok, S::Error> {
+        let used = totals.counts().iter().rposition(|count| *count > 0).map_or(0, |last| last + 1);
+        totals.counts()[..used.max(ExitTotals::ALWAYS_REPORTED)].serialize(serializer)
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ExitTotals, D::Error> {
+        let counts = Vec::<u64>::deserialize(deserializer)?;
+        let totals = ExitTotals::from_counts(&counts).filter(|_| counts.len() >= ExitTotals::ALWAYS_REPORTED);
+        totals.ok_or_else(|| D::Error::invalid_length(counts.len(), &"a count for each exit"))
+    }
 }
 
 impl Counts {
@@ -52,7 +71,7 @@ impl Counts {
             wait_ms: f(self.wait_ms, other.wait_ms),
             wait_of_served_ms: f(self.wait_of_served_ms, other.wait_of_served_ms),
             wait_of_abandoned_ms: f(self.wait_of_abandoned_ms, other.wait_of_abandoned_ms),
-            exits: std::array::from_fn(|i| f(self.exits[i], other.exits[i])),
+            exits: self.exits.combine(&other.exits, &f),
         }
     }
 
@@ -76,7 +95,7 @@ impl Counts {
     #[inline]
     pub(crate) fn add(&mut self, passage: &Passage, counted: Exit, within_ms: u64) -> Option<(Waited, u64)> {
         self.contacts += 1;
-        self.exits[exit_place(passage.exit)] += 1;
+        self.exits.count(passage.exit);
         let waited = passage.waited_ms().filter(|_| !matches!(passage.exit, Exit::Cancelled(_)))?;
         let mut level = LevelCounts::default();
         level.take(counted, Some(Millis(waited)), Millis(within_ms));
@@ -187,15 +206,13 @@ pub struct TallyRecord {
 pub struct Tally {
     within_ms: u64,
     counts: Counts,
-    /// The exits for which [`Counts`] has no place of their own.
-    newer: NewerExits,
     waits: [Waits; 3],
 }
 
 impl Tally {
     /// An empty tally with this acceptable wait.
     pub fn new(within_ms: u64) -> Self {
-        Self { within_ms, counts: Counts::default(), newer: NewerExits::default(), waits: Default::default() }
+        Self { within_ms, counts: Counts::default(), waits: Default::default() }
     }
 
     /// Counts one passage. O(1), no allocation after the first of its kind.
@@ -207,7 +224,6 @@ impl Tally {
     /// The same, with the rates following `counted` instead of the passage's exit.
     #[inline]
     pub(crate) fn record_as(&mut self, passage: &Passage, counted: Exit) {
-        self.newer.count(passage.exit);
         if let Some((kind, waited)) = self.counts.add(passage, counted, self.within_ms) {
             self.waits[kind as usize].record(waited, 1);
         }
@@ -225,13 +241,12 @@ impl Tally {
     pub fn merge(&mut self, other: &Self) {
         assert_eq!(self.within_ms, other.within_ms, "service levels of different waits do not add up");
         self.counts = self.counts.plus(&other.counts);
-        self.newer.0.iter_mut().zip(other.newer.0).for_each(|(sum, more)| *sum += more);
         for (mine, theirs) in self.waits.iter_mut().zip(&other.waits) {
             mine.merge(theirs);
         }
     }
 
-    /// The tally as data; [`Self::restore`] gives it back, with newer exits counted as the nearest older ones.
+    /// The tally as data; [`Self::restore`] gives it back.
     pub fn to_record(&self) -> TallyRecord {
         TallyRecord {
             counts: self.counts,
@@ -267,11 +282,10 @@ impl Tally {
         let mut all = self.waits[0].clone();
         all.merge(&self.waits[1]);
         all.merge(&self.waits[2]);
-        let exits = exit_totals(&self.counts.exits, self.newer);
         Summary {
             contacts,
             offered,
-            exits: exits.iter().filter(|(_, n)| *n > 0).collect(),
+            exits: self.counts.exits.iter().filter(|(_, n)| *n > 0).collect(),
             wait: all.figures(offered, self.counts.wait_ms),
             wait_of_served: self.waits[0].figures(served, self.counts.wait_of_served_ms),
             wait_of_abandoned: self.waits[1].figures(abandoned, self.counts.wait_of_abandoned_ms),

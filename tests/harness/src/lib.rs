@@ -4,9 +4,11 @@
 //! [`tune_node`] fits a node to a shared machine, and [`tries_seed`] shortens the longest simulations.
 //! [`http`] is the raw HTTP client.
 //! [`sample_policy`] and [`sample_scenario`] write random files for property tests.
+//! [`audit`] drives a tenant with a seeded population, and judges its outputs.
 #![forbid(unsafe_code)]
 
 mod alone;
+pub mod audit;
 pub mod http;
 mod ports;
 mod samples;

@@ -18,7 +18,7 @@ impl Distributor {
     /// Until when a contact that wakes now waits for its assignee alone.
     pub fn assignee_until(&self, kind: Kind, is_mail: bool, now: Timestamp) -> Timestamp {
         let queue = &self.plan.queues[usize::from(self.kinds[kind.0 as usize].queue)];
-        wait::assignee_until(queue, self.plan.policy.base(), now, is_mail)
+        wait::assignee_until(queue, &self.plan.policy, now, is_mail)
     }
 
     /// Queues a contact that woke at `since`, reserved for its assignee until `until`. Opening hours and queue lengths do not apply,

@@ -7,7 +7,7 @@ use tidegate_matcher::market::{Choice, Place, SeatSlot, TicketSlot};
 use tidegate_model::{SeatId, Timestamp};
 
 impl Distributor {
-    /// Whether any queue has [`QueueRouting`](crate::policy::QueueRouting) settings.
+    /// Whether any queue has its own selection, simultaneous offers, overflow by wait, follow-up time or rules for steps.
     #[inline]
     pub fn has_routing(&self) -> bool {
         self.plan.has_routing

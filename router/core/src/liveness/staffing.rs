@@ -26,11 +26,11 @@ pub(crate) fn least_wait(agents: &impl Agents, plan: &Plan, queue: u16, request:
     };
     let lanes = wait::lane_specs(queue, plan.classes[usize::from(request.class)], request.weight, request.skills);
     let mut wait = Millis(0);
-    for (step, [lane, _]) in queue.steps.iter().zip(&lanes).filter(|(step, _)| step.routing.preferred_score.is_none()) {
+    for (step, [lane, _]) in queue.steps.iter().zip(&lanes).filter(|(step, _)| step.preferred_score.is_none()) {
         if (0..market.seat_count()).any(|seat| serves(SeatSlot(seat), lane)) {
             return Some(wait);
         }
-        if step.skip_if != SkipIf::NoSeat && step.routing.skip_if.is_none() {
+        if step.skip_if == SkipIf::Never {
             wait.0 += step.lasts?.0;
         }
     }

@@ -1,6 +1,5 @@
 //! Blending: which of a queue's agents a campaign may use, once waiting contacts and each queue's `outbound_reserve` have theirs.
 
-use crate::policy::Unavailable;
 use crate::policy::plan::{Plan, QueuePlan, leaving_mark};
 use alloc::vec::Vec;
 use tidegate_matcher::market::{Clause, LaneId, Market, Need, SeatSlot, Skill};
@@ -36,13 +35,14 @@ impl<'a> Team<'a> {
     fn of_queue(market: &Market, queue: &'a QueuePlan) -> Self {
         let also = without([AI].into_iter().chain(queue.takes.map(|_| leaving_mark(queue.name))).collect());
         let mut any_of = Vec::new();
-        for step in queue.steps.iter().filter(|step| step.routing.preferred_score.is_none()) {
+        for step in queue.steps.iter().filter(|step| step.preferred_score.is_none()) {
             any_of.push(&step.need);
             let members = || seats(market).filter(|(slot, _)| market.seat_meets(*slot, &step.need, None));
-            let is_skipped = match step.routing.skip_if {
-                Some(Unavailable::NoFreeAgent) => true,
-                Some(Unavailable::NoReadyAgent) => !members().any(|(slot, _)| market.seat_is_open(slot)),
-                None => step.skip_if == SkipIf::NoSeat && members().next().is_none(),
+            let is_skipped = match step.skip_if {
+                SkipIf::NoFreeAgent => true,
+                SkipIf::NoReadyAgent => !members().any(|(slot, _)| market.seat_is_open(slot)),
+                SkipIf::NoSeat => members().next().is_none(),
+                SkipIf::Never => false,
             };
             if !is_skipped {
                 break;

@@ -7,11 +7,12 @@
 //! functions, shared by the tenant machine and [`crate::Distributor`]; a policy without such rules has no [`Capacity`] and pays
 //! nothing.
 
+use super::WholePolicy;
 use alloc::string::String;
 use alloc::vec::Vec;
 use tidegate_matcher::market::Skill;
 use tidegate_model::name::mix;
-use tidegate_model::policy::{Policy, Queue};
+use tidegate_model::policy::Queue;
 use tidegate_model::{Level, Millis, QueueName, SkillName};
 
 /// Most units a seat may have: bounds the work of its sign-out.
@@ -78,7 +79,7 @@ impl Stand {
 }
 
 /// Queues of a policy that have rules, and those that interrupt others.
-pub(crate) fn ruled(policy: &Policy) -> impl Iterator<Item = &Queue> {
+pub(crate) fn ruled(policy: &WholePolicy) -> impl Iterator<Item = &Queue> {
     let has_rule = |q: &Queue| q.exclusive || !q.interrupted_by.is_empty() || q.per_agent_max.is_some() || q.quiet_after.is_some();
     let interrupting: alloc::collections::BTreeSet<&String> = policy.queues.iter().flat_map(|q| &q.interrupted_by).collect();
     policy.queues.iter().filter(move |q| has_rule(q) || interrupting.contains(&q.name))
@@ -86,7 +87,7 @@ pub(crate) fn ruled(policy: &Policy) -> impl Iterator<Item = &Queue> {
 
 impl Capacity {
     /// The rules of a checked policy; none where it has none.
-    pub(crate) fn of(policy: &Policy) -> Option<Self> {
+    pub(crate) fn of(policy: &WholePolicy) -> Option<Self> {
         let mut queues: Vec<(QueueName, &Queue)> = ruled(policy).map(|q| (QueueName::of(&q.name), q)).collect();
         queues.sort_unstable_by_key(|(name, _)| *name);
         let bits = |names: &[String]| {
@@ -225,7 +226,7 @@ pub(crate) fn asked(queue: QueueName, skill: SkillName, from: Level) -> Option<u
 #[cfg(test)]
 mod tests {
     use super::{Capacity, Doing, Held, Stand, UNITS_MAX, refused};
-    use crate::policy::parse;
+    use crate::policy::WholePolicy;
     use alloc::vec::Vec;
     use proptest::prelude::*;
     use tidegate_model::QueueName;
@@ -253,7 +254,7 @@ mod tests {
     "#;
 
     fn capacity() -> Capacity {
-        Capacity::of(&parse("mixed.toml", POLICY).expect("a policy")).expect("rules")
+        Capacity::of(&WholePolicy::parse("mixed.toml", POLICY).expect("a policy")).expect("rules")
     }
 
     const QUEUES: [&str; 4] = ["phone", "chat", "post", "other"];

@@ -16,7 +16,7 @@ use thiserror::Error;
 use tidegate_matcher::market::{BoundsError, PREFERENCES_MAX, PREFERENCES_MAX_MS, WEIGHT_MAX_MS};
 use tidegate_model::hours::{DAY_MINUTES, Hours};
 use tidegate_model::limits::{NAME_BYTES_MAX, STEPS_MAX};
-use tidegate_model::policy::{Closed, Order, Policy, Queue, Requirement, SLOPE_MAX_Q16, Step};
+use tidegate_model::policy::{Closed, Order, Queue, Requirement, SLOPE_MAX_Q16, Step};
 use tidegate_model::survey::Questions;
 use tidegate_model::{Level, Millis};
 
@@ -73,8 +73,8 @@ fn optional(field: String, value: Option<Millis>, least: Millis) -> Result<(), P
 }
 
 /// What the checks of single queues need to know of the whole policy, computed once.
-struct Whole<'p> {
-    policy: &'p Policy,
+struct Summary<'p> {
+    policy: &'p WholePolicy,
     skills: BTreeSet<&'p str>,
     hours: BTreeSet<&'p str>,
     queues: BTreeMap<&'p str, &'p Queue>,
@@ -83,8 +83,8 @@ struct Whole<'p> {
     ruled: usize,
 }
 
-impl<'p> Whole<'p> {
-    fn of(policy: &'p Policy) -> Self {
+impl<'p> Summary<'p> {
+    fn of(policy: &'p WholePolicy) -> Self {
         // A slope rises with both of its factors, so the extremes tell whether all are equal.
         let classes = || policy.classes.iter().map(|class| class.slope_q16);
         let urgencies = || policy.queues.iter().flat_map(|queue| &queue.steps).map(|step| step.urgency_q16);
@@ -130,8 +130,7 @@ fn requirements(field: &str, list: &[Requirement], skills: &BTreeSet<&str>) -> R
 ///
 /// # Errors
 /// The first [`PolicyFault`], with its field.
-pub(super) fn check_whole(settings: &WholePolicy) -> Result<(), PolicyFault> {
-    let policy = settings.base();
+pub(super) fn check(policy: &WholePolicy) -> Result<(), PolicyFault> {
     names("policy", core::iter::once(&policy.name))?;
     names("skill", policy.skills.iter())?;
     names("class", policy.classes.iter().map(|c| &c.name))?;
@@ -146,14 +145,14 @@ pub(super) fn check_whole(settings: &WholePolicy) -> Result<(), PolicyFault> {
     if policy.classes.is_empty() {
         return Err(fault("class".into(), "at least one [[class]] is needed"));
     }
-    let whole = Whole::of(policy);
+    let summary = Summary::of(policy);
     let classes: BTreeSet<&str> = policy.classes.iter().map(|class| class.name.as_str()).collect();
-    whole.queue("default_queue".into(), &policy.default_queue)?;
+    summary.queue("default_queue".into(), &policy.default_queue)?;
     among("default_class".into(), "class", &policy.default_class, &classes)?;
     if policy.affinity_ms < 0 {
         return Err(fault("affinity".into(), alloc::format!("expected at least 0, found {}", policy.affinity_ms)));
     }
-    settings.scoring().check().map_err(|error| {
+    policy.rule(policy.selection).check().map_err(|error| {
         let field = match error {
             BoundsError::IdleSlope(_) => "idle_slope",
             BoundsError::Affinity(_) => "affinity",
@@ -178,7 +177,7 @@ pub(super) fn check_whole(settings: &WholePolicy) -> Result<(), PolicyFault> {
     for tag in &policy.tags {
         let at = |field: &str| alloc::format!("tag \"{}\".{field}", tag.tag);
         if let Some(name) = &tag.queue {
-            whole.queue(at("queue"), name)?;
+            summary.queue(at("queue"), name)?;
         }
         if let Some(name) = &tag.class {
             among(at("class"), "class", name, &classes)?;
@@ -186,9 +185,9 @@ pub(super) fn check_whole(settings: &WholePolicy) -> Result<(), PolicyFault> {
     }
     let mut acyclic = BTreeSet::new();
     for queue in &policy.queues {
-        check_queue(queue, &whole)?;
-        routing::check(queue, settings, &whole.skills)?;
-        check_overflow(queue, &whole, &mut acyclic)?;
+        check_queue(queue, &summary)?;
+        routing::check(queue, policy, &summary.skills)?;
+        check_overflow(queue, &summary, &mut acyclic)?;
     }
     for refusal in &policy.refusals {
         names("refuse.reason", core::iter::once(&refusal.reason))?;
@@ -199,12 +198,12 @@ pub(super) fn check_whole(settings: &WholePolicy) -> Result<(), PolicyFault> {
     names("order_kind", policy.orders.iter().map(|o| &o.name))?;
     for order in &policy.orders {
         let at = |field: &str| alloc::format!("order_kind \"{}\".{field}", order.name);
-        whole.queue(at("queue"), &order.queue)?;
+        summary.queue(at("queue"), &order.queue)?;
         if let Some(name) = &order.class {
             among(at("class"), "class", name, &classes)?;
         }
         if let Some(name) = &order.escalates_to {
-            whole.queue(at("escalates_to"), name)?;
+            summary.queue(at("escalates_to"), name)?;
         }
         span(at("due"), order.due, Millis(1_000))?;
         span(at("urgent_due"), order.urgent_due, Millis(1_000))?;
@@ -213,7 +212,7 @@ pub(super) fn check_whole(settings: &WholePolicy) -> Result<(), PolicyFault> {
     for (i, survey) in policy.surveys.iter().enumerate() {
         let at = |field: &str| alloc::format!("survey {}.{field}", i + 1);
         if let Some(name) = &survey.queue {
-            whole.queue(at("queue"), name)?;
+            summary.queue(at("queue"), name)?;
         }
         if survey.questions == Questions::NONE {
             return Err(fault(at("asks"), "at least one of \"solved\", \"satisfied\", \"recommends\""));
@@ -222,10 +221,10 @@ pub(super) fn check_whole(settings: &WholePolicy) -> Result<(), PolicyFault> {
             return Err(fault(at("percent"), "expected 0 to 100"));
         }
     }
-    check_scores(settings)?;
-    settings.agent_levels.check(policy)?;
-    span("exclude_for".into(), settings.options().exclude_for, Millis(0))?;
-    super::peak::check(settings.peak_plans(), policy)
+    check_scores(policy)?;
+    policy.agent_levels.check(policy)?;
+    span("exclude_for".into(), policy.exclude_for, Millis(0))?;
+    super::peak::check(policy)
 }
 
 fn check_hours(hours: &Hours) -> Result<(), PolicyFault> {
@@ -246,14 +245,14 @@ fn check_hours(hours: &Hours) -> Result<(), PolicyFault> {
     Ok(())
 }
 
-fn check_queue(queue: &Queue, whole: &Whole<'_>) -> Result<(), PolicyFault> {
+fn check_queue(queue: &Queue, summary: &Summary<'_>) -> Result<(), PolicyFault> {
     let at = |field: &str| alloc::format!("queue \"{}\".{field}", queue.name);
     if queue.steps.is_empty() || queue.steps.len() > STEPS_MAX {
         return Err(fault(at("step"), alloc::format!("expected 1 to {STEPS_MAX} steps, found {}", queue.steps.len())));
     }
     names(&at("step"), queue.steps.iter().map(|s| &s.name))?;
     for (i, step) in queue.steps.iter().enumerate() {
-        check_step(queue, whole, i, step)?;
+        check_step(queue, summary, i, step)?;
     }
     span(at("offer_timeout"), queue.offer_timeout, Millis(100))?;
     span(at("wrap_up"), queue.wrap_up, Millis(0))?;
@@ -261,11 +260,11 @@ fn check_queue(queue: &Queue, whole: &Whole<'_>) -> Result<(), PolicyFault> {
     optional(at("gives_up_after"), queue.gives_up_after, Millis(1))?;
     optional(at("promise"), queue.promise, Millis(1))?;
     optional(at("takes"), queue.takes, Millis(1))?;
-    if queue.overdue_after.is_none() && queue.gives_up_after.is_none() && !whole.has_equal_slopes {
+    if queue.overdue_after.is_none() && queue.gives_up_after.is_none() && !summary.has_equal_slopes {
         let problem = "with unequal slopes a queue needs overdue_after or gives_up_after, or a contact could wait forever";
         return Err(fault(at("overdue_after"), problem));
     }
-    if whole.policy.order == Order::Promise && queue.promise.is_none() {
+    if summary.policy.order == Order::Promise && queue.promise.is_none() {
         return Err(fault(at("promise"), "required for every queue when order = \"promise\""));
     }
     if queue.share_percent > 100 {
@@ -274,9 +273,9 @@ fn check_queue(queue: &Queue, whole: &Whole<'_>) -> Result<(), PolicyFault> {
     if queue.length_max == 0 {
         return Err(fault(at("length_max"), "must be at least 1"));
     }
-    check_capacity(queue, whole)?;
+    check_capacity(queue, summary)?;
     if let Some(name) = &queue.hours {
-        among(at("hours"), "hours", name, &whole.hours)?;
+        among(at("hours"), "hours", name, &summary.hours)?;
     }
     if queue.closed == Closed::Overflow && queue.overflow.is_none() {
         return Err(fault(at("closed"), "\"overflow\" needs a queue: overflow = \"…\""));
@@ -284,7 +283,7 @@ fn check_queue(queue: &Queue, whole: &Whole<'_>) -> Result<(), PolicyFault> {
     Ok(())
 }
 
-fn check_capacity(queue: &Queue, whole: &Whole<'_>) -> Result<(), PolicyFault> {
+fn check_capacity(queue: &Queue, summary: &Summary<'_>) -> Result<(), PolicyFault> {
     let at = |field: &str| alloc::format!("queue \"{}\".{field}", queue.name);
     if queue.per_agent_max == Some(0) {
         return Err(fault(at("per_agent_max"), "must be at least 1"));
@@ -297,7 +296,7 @@ fn check_capacity(queue: &Queue, whole: &Whole<'_>) -> Result<(), PolicyFault> {
     if queue.quiet_keeps_percent > 100 {
         return Err(fault(at("quiet_keeps"), "expected 0 to 100"));
     }
-    if whole.ruled > capacity::RULES_MAX {
+    if summary.ruled > capacity::RULES_MAX {
         let problem = "at most 64 queues may set exclusive, interrupted_by, per_agent_max or quiet_after, or interrupt others";
         return Err(fault(at("interrupted_by"), problem));
     }
@@ -306,7 +305,7 @@ fn check_capacity(queue: &Queue, whole: &Whole<'_>) -> Result<(), PolicyFault> {
     let mut seen = BTreeSet::new();
     let mut looked = 0;
     while let Some(&name) = above.get(looked) {
-        for by in &whole.queue(at("interrupted_by"), name)?.interrupted_by {
+        for by in &summary.queue(at("interrupted_by"), name)?.interrupted_by {
             if *by == queue.name {
                 return Err(fault(at("interrupted_by"), alloc::format!("\"{}\" and \"{name}\" interrupt each other", queue.name)));
             }
@@ -319,14 +318,14 @@ fn check_capacity(queue: &Queue, whole: &Whole<'_>) -> Result<(), PolicyFault> {
     Ok(())
 }
 
-fn check_step(queue: &Queue, whole: &Whole<'_>, i: usize, step: &Step) -> Result<(), PolicyFault> {
+fn check_step(queue: &Queue, summary: &Summary<'_>, i: usize, step: &Step) -> Result<(), PolicyFault> {
     let field = alloc::format!("queue \"{}\".step \"{}\"", queue.name, step.name);
     if step.any_of.is_empty() || step.any_of.len() > ALTERNATIVES_MAX {
         return Err(fault(field + ".who", alloc::format!("expected 1 to {ALTERNATIVES_MAX} alternatives")));
     }
     for alternative in &step.any_of {
-        requirements(&alloc::format!("{field}.requires"), &alternative.requires, &whole.skills)?;
-        requirements(&alloc::format!("{field}.who"), &alternative.without, &whole.skills)?;
+        requirements(&alloc::format!("{field}.requires"), &alternative.requires, &summary.skills)?;
+        requirements(&alloc::format!("{field}.who"), &alternative.without, &summary.skills)?;
     }
     let last = i + 1 == queue.steps.len();
     match step.lasts {
@@ -355,12 +354,12 @@ fn check_step(queue: &Queue, whole: &Whole<'_>, i: usize, step: &Step) -> Result
             return Err(fault(field + ".prefers", alloc::format!("expected 1 to {ALTERNATIVES_MAX} alternatives")));
         }
         for alternative in &preferred.any_of {
-            requirements(&alloc::format!("{field}.prefers"), &alternative.requires, &whole.skills)?;
-            requirements(&alloc::format!("{field}.prefers"), &alternative.without, &whole.skills)?;
+            requirements(&alloc::format!("{field}.prefers"), &alternative.requires, &summary.skills)?;
+            requirements(&alloc::format!("{field}.prefers"), &alternative.without, &summary.skills)?;
         }
     }
     if let Some(lender) = &step.lender {
-        whole.queue(alloc::format!("{field}.lender"), &lender.queue)?;
+        summary.queue(alloc::format!("{field}.lender"), &lender.queue)?;
         span(alloc::format!("{field}.lender_waits_under"), lender.waits_under, Millis(1))?;
         if i == 0 || lender.queue == queue.name {
             return Err(fault(field + ".lender", "the lender must be another queue, and the first step cannot have one"));
@@ -370,13 +369,13 @@ fn check_step(queue: &Queue, whole: &Whole<'_>, i: usize, step: &Step) -> Result
 }
 
 /// `acyclic` holds the queues whose overflow is known to end, so that no chain is followed twice.
-fn check_overflow<'p>(queue: &'p Queue, whole: &Whole<'p>, acyclic: &mut BTreeSet<&'p str>) -> Result<(), PolicyFault> {
+fn check_overflow<'p>(queue: &'p Queue, summary: &Summary<'p>, acyclic: &mut BTreeSet<&'p str>) -> Result<(), PolicyFault> {
     let field = || alloc::format!("queue \"{}\".overflow", queue.name);
     let mut way = alloc::vec![queue.name.as_str()];
     let mut seen = BTreeSet::from([queue.name.as_str()]);
     let mut next = queue.overflow.as_deref();
     while let Some(name) = next.filter(|name| !acyclic.contains(name)) {
-        next = whole.queue(field(), name)?.overflow.as_deref();
+        next = summary.queue(field(), name)?.overflow.as_deref();
         way.push(name);
         if !seen.insert(name) {
             return Err(fault(field(), alloc::format!("overflow forms a cycle: {}", way.join(" → "))));
@@ -401,15 +400,14 @@ fn is_surely_bounded(queue: &QueuePlan, class_slope_q16: i64) -> bool {
 
 /// The market's own proof for every lane that may come of it, so that nothing passes here that it would refuse where nothing may
 /// fail.
-fn check_scores(settings: &WholePolicy) -> Result<(), PolicyFault> {
-    let (policy, scoring) = (settings.base(), settings.scoring());
-    let plan = Plan::of_checked([0; 32], settings.clone());
+fn check_scores(policy: &WholePolicy) -> Result<(), PolicyFault> {
+    let rule = policy.rule(policy.selection);
+    let plan = Plan::of_checked([0; 32], policy.clone());
     let steepest = plan.classes.iter().map(|class| class.slope_q16).max().unwrap_or(1);
     for (q, queue) in policy.queues.iter().enumerate().filter(|(q, _)| !is_surely_bounded(&plan.queues[*q], steepest)) {
         for class in 0..plan.classes.len() {
             for (weight_ms, slope_q16) in wait::terms(&plan.queues[q], plan.classes[class]) {
-                scoring
-                    .check_bounds(weight_ms, slope_q16, 0)
+                rule.check_bounds(weight_ms, slope_q16, 0)
                     .map_err(|error| fault(alloc::format!("queue \"{}\".weight", queue.name), error))?;
             }
         }

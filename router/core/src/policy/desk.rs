@@ -37,7 +37,7 @@ use tidegate_model::{Millis, QueueName};
 /// Longest shown text, in bytes.
 pub const SHOWN_BYTES_MAX: usize = 128;
 
-/// The settings of the table that concern e-mail. The released [`Desk`] cannot hold them.
+/// The settings of the table that concern e-mail.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DeskMail {
     /// The acceptable wait of an e-mail, in the queues that have one.

@@ -3,6 +3,7 @@
 //! A level reaches the matcher as a mark on the agent, and as preferences of the queue's lanes for that mark. No lane requires a mark,
 //! so a level changes scores and never who is eligible.
 
+use super::WholePolicy;
 use super::check::{PolicyFault, fault};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
@@ -10,7 +11,6 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_matcher::market::{Need, PREFERENCES_MAX, Preference, Skill};
 use tidegate_model::name::mix;
-use tidegate_model::policy::Policy;
 use tidegate_model::{Level, Millis, QueueName, SkillName};
 
 /// Levels run from minus this to this. An agent who has none is at zero.
@@ -84,7 +84,7 @@ impl AgentLevels {
         used.filter(|level| *level != 0).map(preference).collect()
     }
 
-    pub(super) fn check(&self, policy: &Policy) -> Result<(), PolicyFault> {
+    pub(super) fn check(&self, policy: &WholePolicy) -> Result<(), PolicyFault> {
         if self.is_empty() {
             return Ok(());
         }
@@ -97,8 +97,7 @@ impl AgentLevels {
         }
         for (name, levels) in &self.queues {
             let field = || alloc::format!("agent_levels.queue.{name}");
-            let queue = policy.queues.iter().find(|queue| queue.name == *name);
-            let queue = queue.ok_or_else(|| fault(field(), "the policy has no such queue"))?;
+            let queue = policy.queue(name).ok_or_else(|| fault(field(), "the policy has no such queue"))?;
             if levels.values().any(|level| !(-LEVEL_MAX..=LEVEL_MAX).contains(level)) {
                 return Err(fault(field(), "expected levels from -3 to 3"));
             }

@@ -4,6 +4,7 @@
 //! the queues that they name. The tenant and the [`crate::Distributor`] both decide by it.
 //! Overflow by expected wait uses the same paces, and is always on.
 
+use super::WholePolicy;
 use super::check::{PolicyFault, fault, names, span};
 use super::plan::Plan;
 use alloc::collections::BTreeMap;
@@ -11,7 +12,6 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_model::name::symbol;
-use tidegate_model::policy::Policy;
 use tidegate_model::{Millis, QueueName, Timestamp};
 
 /// Most peak plans in a policy.
@@ -91,7 +91,8 @@ pub struct PeakOffer {
 }
 
 /// Checks the plans of a policy.
-pub(crate) fn check(plans: &[PeakPlan], policy: &Policy) -> Result<(), PolicyFault> {
+pub(crate) fn check(policy: &WholePolicy) -> Result<(), PolicyFault> {
+    let plans = &policy.peak_plans;
     if plans.len() > PEAK_PLANS_MAX {
         return Err(fault("peak_plan".into(), alloc::format!("a policy can have {PEAK_PLANS_MAX} peak plans at most")));
     }
@@ -272,7 +273,7 @@ impl Peak {
     /// The expected wait in a queue that is open and has room.
     fn wait_in_target(&self, queues: &Queues<'_>, to: u16, now: Timestamp) -> Option<Millis> {
         let target = &queues.plan.queues[usize::from(to)];
-        let admits = target.is_open(queues.plan.policy.base(), now) && queues.length(to) < target.length_max;
+        let admits = target.is_open(&queues.plan.policy, now) && queues.length(to) < target.length_max;
         admits.then(|| self.wait(queues, to, now)).flatten()
     }
 

@@ -1,9 +1,9 @@
 //! Where each name of a policy stands in its list, so that compiling and routing never search a list.
 
+use super::WholePolicy;
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use tidegate_model::name::symbol;
-use tidegate_model::policy::Policy;
 
 /// Positions by the symbol of the name.
 #[derive(Clone, Debug)]
@@ -18,7 +18,7 @@ pub(super) struct Places {
 
 impl Places {
     /// Of a policy whose names are known to be unique.
-    pub(super) fn of(policy: &Policy) -> Self {
+    pub(super) fn of(policy: &WholePolicy) -> Self {
         let place = |(at, name): (usize, &String)| (symbol(name), at as u16);
         let queues = || policy.queues.iter().enumerate();
         Self {

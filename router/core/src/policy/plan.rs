@@ -6,21 +6,23 @@
 use super::capacity::Capacity;
 use super::check::PolicyFault;
 use super::places::Places;
-use super::{AsyncQueue, Options, QueueRouting, StepRouting, WholePolicy, Workflow};
+use super::{WholePolicy, routing};
+use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use tidegate_matcher::internal::Scoring;
 use tidegate_matcher::market::{Clause, Market, Need, Preference, Skill};
 use tidegate_model::hours::Hours;
-use tidegate_model::policy::{Alternative, Closed, Order, Policy, Requirement, SkipIf, Step};
+use tidegate_model::policy::{Alternative, AsyncQueue, Closed, Order, Queue, Requirement, SkipIf, Step};
 use tidegate_model::survey::Questions;
-use tidegate_model::{ClassName, ContactId, Millis, QueueName, ReasonName, SkillName, TagName, Timestamp};
+use tidegate_model::{ClassName, ContactId, Level, Millis, QueueName, ReasonName, SkillName, TagName, Timestamp};
 
 /// Reason of contacts that found their queue full.
 pub(crate) const QUEUE_FULL: ReasonName = ReasonName::of("queue full");
 /// Reason of contacts that found their queue closed.
 pub(crate) const CLOSED: ReasonName = ReasonName::of("closed");
+/// For how long after a served contact of an asynchronous queue a message returns to its assignee, unless the queue says.
+const ASYNC_FOLLOW_UP_WITHIN: Millis = Millis(7 * 86_400_000);
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LenderPlan {
@@ -39,7 +41,8 @@ pub(crate) struct StepPlan {
     pub(crate) lender: Option<LenderPlan>,
     pub(crate) lasts: Option<Millis>,
     pub(crate) skip_if: SkipIf,
-    pub(crate) routing: StepRouting,
+    pub(crate) relax: BTreeMap<String, Level>,
+    pub(crate) preferred_score: Option<u8>,
 }
 
 #[derive(Clone, Debug)]
@@ -103,8 +106,7 @@ pub(crate) struct OrderPlan {
 pub(crate) struct Plan {
     pub(crate) hash: [u8; 32],
     pub(crate) policy: WholePolicy,
-    pub(crate) released: crate::compat::ReleasedPolicy,
-    /// Whether any queue has [`QueueRouting`] settings.
+    /// Whether any queue has settings of [`routing`].
     pub(crate) has_routing: bool,
     pub(crate) queues: Vec<QueuePlan>,
     pub(crate) classes: Vec<ClassPlan>,
@@ -122,17 +124,17 @@ pub(crate) struct Plan {
 impl QueuePlan {
     /// The defaults in a live queue.
     #[inline]
-    pub(crate) fn workflow(&self) -> Workflow {
-        self.asynchronous.map(|settings| settings.workflow).unwrap_or_default()
+    pub(crate) fn workflow(&self) -> AsyncQueue {
+        self.asynchronous.unwrap_or_default()
     }
 
     #[inline(always)]
-    pub(crate) fn is_open(&self, policy: &Policy, at: Timestamp) -> bool {
+    pub(crate) fn is_open(&self, policy: &WholePolicy, at: Timestamp) -> bool {
         self.hours.is_none_or(|hours| policy.hours[usize::from(hours)].is_open(at.shifted(self.clock_offset_ms)))
     }
 
     /// When the queue will have been open for `span` since `from`. A queue that never opens again counts every hour.
-    pub(crate) fn after_open(&self, policy: &Policy, from: Timestamp, span: Millis) -> Timestamp {
+    pub(crate) fn after_open(&self, policy: &WholePolicy, from: Timestamp, span: Millis) -> Timestamp {
         let hours = self.hours.map(|hours| &policy.hours[usize::from(hours)]);
         let open = hours.map(|hours| hours.after_open(from.shifted(self.clock_offset_ms), span).shifted(-self.clock_offset_ms));
         open.filter(|at| *at != Timestamp::NEVER).unwrap_or(from + span)
@@ -152,9 +154,9 @@ impl Plan {
         self.queues.iter_mut().for_each(|queue| queue.clock_offset_ms = offset_ms);
     }
 
-    pub(crate) fn set_options(&mut self, options: Options) {
-        self.policy.set_options(options);
-        let counted = self.policy.base.hours.iter().filter(|_| options.deadlines_in_opening_hours);
+    /// Gives the queues the clocks that the policy's `deadlines_in_opening_hours` asks for.
+    pub(crate) fn set_clocks(&mut self) {
+        let counted = self.policy.hours.iter().filter(|_| self.policy.deadlines_in_opening_hours);
         let clocks: Vec<_> = counted.cloned().map(Arc::new).collect();
         for queue in &mut self.queues {
             queue.clock = queue.hours.filter(|_| queue.closed == Closed::Wait).and_then(|at| clocks.get(usize::from(at)).cloned());
@@ -163,11 +165,11 @@ impl Plan {
 
     /// Gives the market the policy's rule, and those of the queues that differ from it.
     pub(crate) fn set_rules(&self, market: &mut Market) {
-        let (policy, scoring) = (&self.policy, self.policy.scoring());
-        let own = |name: &str| Some((QueueName::of(name), policy.scoring_by(policy.routing(name).selection?)));
-        let own = policy.base.queues.iter().filter_map(|queue| own(&queue.name));
-        scoring.apply(market);
-        Scoring::apply_to_queues(own.filter(|(_, own)| *own != scoring).collect(), market);
+        let policy = &self.policy;
+        let rule = policy.rule(policy.selection);
+        let own = policy.queues.iter().filter_map(|queue| Some((QueueName::of(&queue.name), policy.rule(queue.selection?))));
+        market.set_rule(rule);
+        market.set_queue_rules(own.filter(|(_, own)| *own != rule).collect());
     }
 
     /// Compiles; O(policy).
@@ -177,21 +179,13 @@ impl Plan {
     }
 
     /// The plan of a policy whose names are known to be there.
-    pub(super) fn of_checked(hash: [u8; 32], whole: WholePolicy) -> Self {
-        let policy = whole.base();
-        let capacity = Capacity::of(policy);
-        let places = Places::of(policy);
-        let queue = |q: &tidegate_model::policy::Queue| {
-            let mut plan = queue_plan(q, whole.routing(&q.name), policy, &places);
-            plan.steps.iter_mut().for_each(|step| step.prefers.extend(whole.agent_levels.preferences(&q.name)));
-            let asynchronous = whole.async_queue(&q.name);
-            QueuePlan {
-                marked_as: capacity.as_ref().map(|capacity| capacity.marked_as(plan.name)),
-                follow_up_within: plan.follow_up_within.or(asynchronous.map(|_| super::asynchronous::FOLLOW_UP_WITHIN)),
-                asynchronous,
-                outbound_reserve: whole.outbound_reserve(&q.name),
-                ..plan
-            }
+    pub(super) fn of_checked(hash: [u8; 32], policy: WholePolicy) -> Self {
+        let capacity = Capacity::of(&policy);
+        let places = Places::of(&policy);
+        let queue = |q: &Queue| {
+            let mut plan = queue_plan(q, &policy, &places);
+            plan.steps.iter_mut().for_each(|step| step.prefers.extend(policy.agent_levels.preferences(&q.name)));
+            QueuePlan { marked_as: capacity.as_ref().map(|capacity| capacity.marked_as(plan.name)), ..plan }
         };
         let queues = policy.queues.iter().map(queue).collect();
         let class = |c: &tidegate_model::policy::Class| ClassPlan {
@@ -208,8 +202,7 @@ impl Plan {
         let surveys = policy.surveys.iter().map(|s| (s.queue.as_deref().map(QueueName::of), s.questions, s.percent)).collect();
         let (default_queue, default_class, tags, orders) = (0, 0, Vec::new(), Vec::new());
         let mut plan = Self {
-            has_routing: policy.queues.iter().any(|queue| whole.routing.contains_key(&queue.name)),
-            released: (&whole).into(),
+            has_routing: policy.queues.iter().any(routing::is_set),
             hash,
             queues,
             classes,
@@ -221,14 +214,13 @@ impl Plan {
             tags,
             surveys,
             orders,
-            policy: whole,
+            policy,
         };
-        plan.set_options(plan.policy.options());
-        plan.default_queue = plan.queue(QueueName::of(&plan.policy.base.default_queue)).unwrap_or(0);
-        plan.default_class = plan.class(ClassName::of(&plan.policy.base.default_class)).unwrap_or(0);
+        plan.set_clocks();
+        plan.default_queue = plan.queue(QueueName::of(&plan.policy.default_queue)).unwrap_or(0);
+        plan.default_class = plan.class(ClassName::of(&plan.policy.default_class)).unwrap_or(0);
         plan.tags = plan
             .policy
-            .base
             .tags
             .iter()
             .map(|t| {
@@ -246,7 +238,7 @@ impl Plan {
             escalates_to: o.escalates_to.as_deref().map_or(QueueName::NONE, QueueName::of),
             reopens: o.reopens,
         };
-        plan.orders = plan.policy.base.orders.iter().map(order).collect();
+        plan.orders = plan.policy.orders.iter().map(order).collect();
         plan
     }
 
@@ -297,7 +289,7 @@ impl Plan {
     pub(crate) fn door(&self, mut queue: u16, at: Timestamp, length: impl Fn(u16) -> u32) -> Result<u16, ReasonName> {
         loop {
             let q = &self.queues[usize::from(queue)];
-            let open = q.is_open(self.policy.base(), at);
+            let open = q.is_open(&self.policy, at);
             let full = length(queue) >= q.length_max;
             match (q.overflow, q.closed) {
                 (_, Closed::Refuse) if !open => return Err(CLOSED),
@@ -333,14 +325,14 @@ impl Plan {
 
 /// What a seat carries, as if it were a skill, once it leaves too soon for the contacts of a queue.
 pub(crate) fn leaving_mark(queue: QueueName) -> Skill {
-    Skill { skill: SkillName(tidegate_model::name::mix(queue.0 ^ 0x1ea5_e550_0f5e_a750)), level: tidegate_model::Level(1) }
+    Skill { skill: SkillName(tidegate_model::name::mix(queue.0 ^ 0x1ea5_e550_0f5e_a750)), level: Level(1) }
 }
 
 pub(crate) fn skills(requirements: &[Requirement]) -> Vec<Skill> {
     requirements.iter().map(|r| Skill { skill: SkillName::of(&r.skill), level: r.level }).collect()
 }
 
-fn queue_plan(queue: &tidegate_model::policy::Queue, routing: &QueueRouting, policy: &Policy, places: &Places) -> QueuePlan {
+fn queue_plan(queue: &Queue, policy: &WholePolicy, places: &Places) -> QueuePlan {
     let place = |name: &String| places.queues.get(&QueueName::of(name).0).copied();
     let clause = |a: &Alternative| Clause::new(skills(&a.requires), skills(&a.without));
     let need = |any_of: &[Alternative]| Need::any(any_of.iter().map(clause).collect()).unwrap_or_default();
@@ -354,7 +346,8 @@ fn queue_plan(queue: &tidegate_model::policy::Queue, routing: &QueueRouting, pol
         lender: s.lender.as_ref().and_then(|l| Some(LenderPlan { queue: place(&l.queue)?, waits_under: l.waits_under })),
         lasts: s.lasts,
         skip_if: s.skip_if,
-        routing: routing.steps.get(&s.name).cloned().unwrap_or_default(),
+        relax: s.relax.clone(),
+        preferred_score: s.preferred_score,
     };
     let promise = queue.promise.filter(|_| policy.order == Order::Promise).map_or(0, |promise| promise.0 as i64);
     QueuePlan {
@@ -372,11 +365,11 @@ fn queue_plan(queue: &tidegate_model::policy::Queue, routing: &QueueRouting, pol
         clock_offset_ms: 0,
         closed: queue.closed,
         overflow: queue.overflow.as_ref().and_then(place),
-        overflow_wait_over: routing.overflow_wait_over,
-        offer_to: routing.offer_to.unwrap_or(1),
-        follow_up_within: routing.follow_up_within,
-        asynchronous: None,
-        outbound_reserve: 0,
+        overflow_wait_over: queue.overflow_wait_over,
+        offer_to: queue.offer_to,
+        follow_up_within: queue.follow_up_within.or(queue.asynchronous.map(|_| ASYNC_FOLLOW_UP_WITHIN)),
+        asynchronous: queue.asynchronous,
+        outbound_reserve: queue.outbound_reserve,
         takes: queue.takes,
         marked_as: None,
         callback_attempts: queue.callback_attempts,

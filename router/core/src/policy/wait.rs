@@ -5,10 +5,10 @@
 //! conversations nor tickets, and ask the market one thing only: whether a signed-in seat has the skills of a lane.
 
 use super::plan::{ClassPlan, LenderPlan, QueuePlan, StepPlan, leaving_mark};
-use super::{AsyncQueue, capacity, routing};
+use super::{WholePolicy, capacity};
 use alloc::vec::Vec;
 use tidegate_matcher::market::{Clause, LaneId, LaneSpec, Market, Skill, Tier};
-use tidegate_model::policy::{AI_SKILL, Policy, SkipIf, WAIT_CAP_MS};
+use tidegate_model::policy::{AI_SKILL, AsyncQueue, SkipIf, WAIT_CAP_MS, relaxed};
 use tidegate_model::{Level, Millis, SkillName, Timestamp};
 
 /// What the rules know of a waiting contact.
@@ -49,9 +49,9 @@ pub(crate) const fn last_call(answerable_for: Millis) -> Millis {
 }
 
 /// Until when a contact that wakes at `at` waits for its assignee alone. The wait counts the queue's opening hours only.
-pub(crate) fn assignee_until(queue: &QueuePlan, policy: &Policy, at: Timestamp, is_mail: bool) -> Timestamp {
+pub(crate) fn assignee_until(queue: &QueuePlan, policy: &WholePolicy, at: Timestamp, is_mail: bool) -> Timestamp {
     let usual = if is_mail { AsyncQueue::MAIL_WAIT } else { AsyncQueue::CHAT_WAIT };
-    queue.after_open(policy, at, queue.asynchronous.and_then(|settings| settings.assignee_wait()).unwrap_or(usual))
+    queue.after_open(policy, at, queue.asynchronous.and_then(|settings| settings.assignee_wait).unwrap_or(usual))
 }
 
 /// What has come due of a wait.
@@ -93,10 +93,9 @@ pub(crate) fn lane_specs(queue: &QueuePlan, class: ClassPlan, weight: u16, extra
     let leaving = queue.takes.map(|_| leaving_mark(queue.name));
     let full = queue.marked_as.map(|queue| capacity::refused(queue, weight));
     let also = |step: usize| {
-        let so_far = || queue.steps[..=step].iter().map(|step| &step.routing);
-        let relaxed =
-            |&(skill, level): &(SkillName, Level)| Some(Skill { skill, level: routing::relaxed(so_far(), skill, level)? });
-        let asked = extra.iter().filter(|(s, _)| !s.is_none()).filter_map(relaxed).collect();
+        let so_far = || queue.steps[..=step].iter().map(|step| &step.relax);
+        let left = |&(skill, level): &(SkillName, Level)| Some(Skill { skill, level: relaxed(so_far(), skill, level)? });
+        let asked = extra.iter().filter(|(s, _)| !s.is_none()).filter_map(left).collect();
         Clause::new(asked, people.into_iter().chain(leaving).chain(full).collect())
     };
     let spec = |(i, (step, (queue_weight_ms, slope_q16))): (usize, (&StepPlan, (i64, i64)))| {

@@ -4,13 +4,13 @@
 //! and is judged again when they can no longer serve it. A contact that moves on keeps the skipped step as a route in the matcher.
 
 use crate::liveness::{Agents, Exclusions};
-use crate::policy::Unavailable;
 use crate::policy::plan::StepPlan;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_matcher::market::{LaneId, Market, SeatSlot, TicketSlot};
 use tidegate_model::SeatId;
+use tidegate_model::policy::SkipIf;
 
 /// What a contact does that found no agent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -38,7 +38,7 @@ pub(crate) fn first_applicable(steps: &[StepPlan], from: u8, preferred: &[(SeatI
 
 #[inline]
 fn lacks_agents(step: &StepPlan, preferred: &[(SeatId, u8)]) -> bool {
-    step.routing.preferred_score.is_some_and(|min| preferred.iter().all(|(_, score)| *score < min))
+    step.preferred_score.is_some_and(|min| preferred.iter().all(|(_, score)| *score < min))
 }
 
 /// Judges the step of a ticket that found no agent. Also returns the fuel that it took.
@@ -46,13 +46,13 @@ fn lacks_agents(step: &StepPlan, preferred: &[(SeatId, u8)]) -> bool {
 pub(crate) fn judge(agents: &impl Agents, step: &StepPlan, ticket: TicketSlot) -> (Verdict, u32) {
     let market = agents.market();
     let audience = market.ticket_audience(ticket);
-    let (ready, work) = match (step.routing.skip_if, step.routing.preferred_score) {
+    let (ready, work) = match (step.skip_if, step.preferred_score) {
         _ if lacks_agents(step, &audience.preferred) => (None, 0),
-        (None, _) => return (Verdict::Stay, 0),
+        (SkipIf::Never | SkipIf::NoSeat, _) => return (Verdict::Stay, 0),
         _ if market.ticket_reserved(ticket).is_some() => return (Verdict::Stay, 0),
-        (Some(Unavailable::NoFreeAgent), _) => (None, 0),
-        (Some(Unavailable::NoReadyAgent), None) => Exclusions::alternative(agents, ticket),
-        (Some(Unavailable::NoReadyAgent), Some(min)) => {
+        (SkipIf::NoFreeAgent, _) => (None, 0),
+        (SkipIf::NoReadyAgent, None) => Exclusions::alternative(agents, ticket),
+        (SkipIf::NoReadyAgent, Some(min)) => {
             let willing = audience.scoring(min).filter(|seat| !market.ticket_excludes(ticket, *seat));
             (
                 willing
@@ -74,13 +74,13 @@ pub(crate) fn skip(market: &mut Market, ticket: TicketSlot) {
 /// Brings a ticket's audience in line with its step, tier and policy.
 #[inline]
 pub(crate) fn settle(market: &mut Market, ticket: TicketSlot, steps: &[StepPlan], lanes: &[[u16; 2]], step: u8, overdue: bool) {
-    let (audience, min_score) = (market.ticket_audience(ticket), steps[usize::from(step)].routing.preferred_score);
+    let (audience, min_score) = (market.ticket_audience(ticket), steps[usize::from(step)].preferred_score);
     if audience.min_score == min_score && audience.skipped.is_empty() {
         return;
     }
     let earlier = audience.skipped.iter().filter_map(|(lane, _)| market.lane_spec(*lane)).map(|spec| usize::from(spec.step));
-    let earlier = earlier.filter(|at| *at < usize::from(step) && steps[*at].routing.skip_if.is_some());
-    let skipped = earlier.map(|at| (LaneId(lanes[at][usize::from(overdue)]), steps[at].routing.preferred_score)).collect();
+    let earlier = earlier.filter(|at| *at < usize::from(step) && steps[*at].skip_if.is_by_availability());
+    let skipped = earlier.map(|at| (LaneId(lanes[at][usize::from(overdue)]), steps[at].preferred_score)).collect();
     market.ticket_edit_audience(ticket, |audience| (audience.min_score, audience.skipped) = (min_score, skipped));
 }
 

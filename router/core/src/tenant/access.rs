@@ -1,11 +1,10 @@
 //! Disabling and removing agents, and the counters by which their old tokens are recognised.
 //!
-//! An [`AccessChange`] travels as a payload of `Admin::Agent`, which versions before [`ACCESS_SINCE`] refuse as malformed. A seat has
+//! An [`AccessChange`] travels as a payload of `Admin::Agent`, which versions before [`since::ACCESS`] refuse as malformed. A seat has
 //! a record only once its tokens were ended. The record outlives the agent, so that the seat's next agent does not inherit a token.
 
 use super::Tenant;
 use super::state::NOWHERE;
-use crate::fields::{Fields, Malformed};
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
@@ -13,8 +12,6 @@ use tidegate_model::SeatId;
 use tidegate_model::internal::since;
 use tidegate_model::output::{Chain, Refusal};
 
-/// First version of the deciding code that can disable and remove agents.
-pub const ACCESS_SINCE: u32 = since::ACCESS;
 /// First byte of the payload. Profiles count their versions up from 1.
 const PAYLOAD_TAG: u8 = 0x80;
 
@@ -60,19 +57,10 @@ pub struct SeatAccess {
 }
 
 /// The records of a tenant.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct AccessTable(pub(super) BTreeMap<SeatId, SeatAccess>);
 
 impl AccessTable {
-    /// Appends the table to a snapshot's records. An empty one takes no bytes.
-    pub(super) fn append(&self, records: Vec<u8>) -> Vec<u8> {
-        if self.0.is_empty() { records } else { crate::payload::appended(records, &self.0) }
-    }
-
-    pub(super) fn read(rest: &mut Fields<'_>) -> Result<Self, Malformed> {
-        if rest.0.is_empty() { Ok(Self::default()) } else { rest.next().map(Self) }
-    }
-
     pub(super) fn fold(&self, chain: &mut Chain) {
         for (seat, access) in &self.0 {
             chain.word(seat.0);
@@ -151,6 +139,6 @@ mod tests {
             .map(|change| change.payload(5));
         assert_eq!(payloads, [[0x80, 0, 5], [0x80, 1, 5], [0x80, 2, 5], [0x80, 3, 5]]);
         let table = AccessTable([(SeatId(3), SeatAccess { generation: 4, removals: 2, disabled: true })].into());
-        assert_eq!(table.append(Vec::new()), [1, 3, 4, 2, 1]);
+        assert_eq!(crate::payload::appended(Vec::new(), &table.0), [1, 3, 4, 2, 1]);
     }
 }

@@ -97,7 +97,7 @@ impl Tenant {
     }
 
     fn plan_policy(&self, hash: [u8; 32], bytes: &[u8]) -> Result<Change, Refusal> {
-        let policy = payload::read_policy_at(bytes, self.version).ok_or(Refusal::Malformed)?;
+        let policy = payload::policy::decode_at(bytes, self.version).ok_or(Refusal::Malformed)?;
         let plan = Plan::compile(hash, policy).map_err(|_| Refusal::Malformed)?;
         // Payloads of the first version sent such contacts to the default queue, and logs of then are decided so.
         let first = bytes.first() == Some(&1);

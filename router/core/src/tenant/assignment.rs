@@ -358,7 +358,7 @@ impl Tenant {
         let Some(plan) = &self.plan else { return };
         // A ticket waits as an e-mail does, until it is nearly due.
         let can_wait = self.is_mail(slot) || self.is_ticket_on_time(slot);
-        let until = wait::assignee_until(&plan.queues[usize::from(queue)], plan.policy.base(), self.at, can_wait);
+        let until = wait::assignee_until(&plan.queues[usize::from(queue)], &plan.policy, self.at, can_wait);
         let until = until.min(self.order_next(slot).unwrap_or(Timestamp::NEVER));
         if let Some(of) = self.assignments.all.get_mut(&slot) {
             of.reserved_until = Some(until);

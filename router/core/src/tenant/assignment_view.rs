@@ -158,7 +158,7 @@ impl Tenant {
 
     /// The queues that an agent has the skills for, at any step. O(steps of the policy).
     pub fn queues_of(&self, seat: SeatId) -> Vec<QueueName> {
-        let (Some(agent), Some(policy)) = (self.agent(seat), self.base_policy()) else { return Vec::new() };
+        let (Some(agent), Some(policy)) = (self.agent(seat), self.policy()) else { return Vec::new() };
         let has =
             |name: &str, least: Level| agent.skills.iter().any(|(skill, level)| *skill == SkillName::of(name) && *level >= least);
         let served = policy.queues.iter().filter(|queue| queue.steps.iter().any(|step| step.admits(has)));

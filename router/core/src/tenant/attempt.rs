@@ -11,7 +11,6 @@ use super::campaign::{Campaign, Unsettled};
 use super::dialogue::Start;
 use super::inbound::Asked;
 use super::state::{Conversation, Extra, NOWHERE, Owner, Step};
-use crate::ledger::exit_place;
 use alloc::vec::Vec;
 use tidegate_matcher::market::{SeatSlot, TicketSlot};
 use tidegate_model::input::Inbound;
@@ -425,8 +424,7 @@ impl Tenant {
             self.finish_if_wrapped_up(attempt.conversation);
         }
         self.campaigns.contacts.remove(&slot);
-        self.campaigns.exits[exit_place(exit)] += 1;
-        self.campaigns.newer_exits.count(exit);
+        self.campaigns.exits.count(exit);
         exit
     }
 

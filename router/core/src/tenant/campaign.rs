@@ -4,8 +4,7 @@
 
 use super::Tenant;
 use super::state::{Conversation, Owner, Step};
-use crate::compat::{EXITS, NewerExits};
-use crate::ledger::Ledger;
+use crate::ledger::{ExitTotals, Ledger};
 use crate::pacer::{Calls, Pacer};
 use crate::policy::plan::Plan;
 use crate::timers::{Timed, Timer};
@@ -44,8 +43,8 @@ pub(super) struct Campaigns {
     /// The slots of conversations whose open contact a campaign began. A contact may outlast its attempt.
     pub(super) contacts: BTreeSet<u32>,
     /// The part of the ledger's exits that such contacts took.
-    pub(super) exits: [u64; EXITS],
-    pub(super) newer_exits: NewerExits,
+    #[serde(with = "crate::ledger::stored")]
+    pub(super) exits: ExitTotals,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -197,7 +196,7 @@ pub fn is_campaign_contact(tenant: &Tenant, conversation: ConversationId) -> boo
 }
 
 /// The ledger with campaigns' contacts, which [`Tenant::ledger`] leaves out.
-pub const fn whole_ledger(tenant: &Tenant) -> Ledger {
+pub const fn ledger_with_campaigns(tenant: &Tenant) -> Ledger {
     tenant.ledger
 }
 
@@ -390,11 +389,8 @@ impl Tenant {
 
     pub(super) fn inbound_ledger(&self) -> Ledger {
         let mut ledger = self.ledger;
-        let mut leave_out = |count: &mut u64, own: u64| {
-            *count = count.saturating_sub(own);
-            ledger.offered = ledger.offered.saturating_sub(own);
-        };
-        ledger.exits.iter_mut().zip(self.campaigns.exits).for_each(|(count, own)| leave_out(count, own));
+        ledger.exits = ledger.exits.combine(&self.campaigns.exits, u64::saturating_sub);
+        ledger.offered = ledger.offered.saturating_sub(self.campaigns.exits.total());
         for c in self.campaign_contacts() {
             let count = match c.owner {
                 Owner::Nobody | Owner::Bot => &mut ledger.with_bot,
@@ -403,7 +399,8 @@ impl Tenant {
                 Owner::Seat | Owner::Pending => &mut ledger.in_service,
                 Owner::Manual => &mut ledger.manual,
             };
-            leave_out(count, 1);
+            *count = count.saturating_sub(1);
+            ledger.offered = ledger.offered.saturating_sub(1);
         }
         ledger
     }

@@ -15,7 +15,7 @@ impl Tenant {
 
     pub(super) fn correct_clock(&mut self, offset_ms: i64) {
         self.set_clock_offset(offset_ms);
-        if self.policy_options().deadlines_in_opening_hours {
+        if self.policy().is_some_and(|policy| policy.deadlines_in_opening_hours) {
             let waiting: Vec<u32> =
                 self.conversations.iter().filter(|(_, c)| c.owner == Owner::Lane).map(|(slot, _)| slot).collect();
             waiting.into_iter().for_each(|slot| self.rearm(slot));

@@ -137,7 +137,7 @@ impl Tenant {
         }
         self.beside.identities.digest().into_iter().for_each(|digest| chain.word(digest));
         if self.keeps_live() {
-            chain.bytes(&postcard::to_vec(&(&self.liveness, self.policy_options())).unwrap_or_default());
+            chain.bytes(&postcard::to_vec(&(&self.liveness, self.exclude_for())).unwrap_or_default());
         }
         self.access.fold(&mut chain);
         self.mailboxes.fold(&mut chain);

@@ -90,10 +90,7 @@ impl Tenant {
         c.engagement = NOWHERE;
         let (customer, seat, served) = (c.customer, c.seat, exit == Exit::Served);
         self.customer_index.prefetch(u128::from(customer.0));
-        self.ledger.exits[crate::ledger::exit_place(exit)] += 1;
-        if self.version >= since::CANCELLED_TOTAL {
-            self.newer_exits.count(exit);
-        }
+        self.ledger.exits.count(if self.version >= since::CANCELLED_TOTAL { exit } else { crate::ledger::stored::nearest(exit) });
         self.emit(Output::Contact(record));
         self.await_follow_up(slot, served);
         if self.is_order(slot) {

@@ -66,7 +66,7 @@ impl Tenant {
             }
         };
         let plan = self.plan.as_ref()?;
-        let queue = plan.policy.base.queues.get(usize::from(c.queue))?;
+        let queue = plan.policy.queues.get(usize::from(c.queue))?;
         let (ticket, at) = (TicketSlot(c.ticket), self.at);
         let winner = choice.map(|choice| match face {
             Face::SelectContact => self.market.by_ticket(ticket, choice.seat, at),
@@ -93,7 +93,7 @@ impl Tenant {
             let contact = self.market.ticket_contact(other.ticket)?;
             Some(ContactSaid { contact, terms: other.terms, changes: self.named(changes) })
         };
-        let class = plan.policy.base.classes.get(usize::from(c.class)).map_or_else(String::new, |class| class.name.clone());
+        let class = plan.policy.classes.get(usize::from(c.class)).map_or_else(String::new, |class| class.name.clone());
         let explanation = Explanation {
             at,
             face,
@@ -104,7 +104,7 @@ impl Tenant {
             step: c.step,
             step_name: queue.steps.get(usize::from(c.step)).map_or_else(String::new, |step| step.name.clone()),
             overdue: c.overdue,
-            policy: plan.policy.base.name.clone(),
+            policy: plan.policy.name.clone(),
             policy_hash: plan.short_hash(),
             version: self.version,
             seats: able.first.iter().filter_map(candidate).collect(),
@@ -224,7 +224,7 @@ impl Tenant {
     }
 
     fn skill_name(&self, skill: SkillName) -> String {
-        let known = self.plan.iter().flat_map(|plan| &plan.policy.base.skills).find(|name| symbol(name) == skill.0);
+        let known = self.plan.iter().flat_map(|plan| &plan.policy.skills).find(|name| symbol(name) == skill.0);
         let known = known.map(String::as_str).or_else(|| self.kept_name(skill.0));
         known.map_or_else(|| alloc::format!("#{:016x}", skill.0), String::from)
     }

@@ -271,7 +271,7 @@ impl Tenant {
 
     /// A contact that waits for anybody waits for this seat, no longer than if that had been known when it came.
     fn prefer(&mut self, slot: u32, seat: SeatId) {
-        let Some(preferred_for) = self.plan.as_ref().map(|plan| plan.policy.base.preferred_for) else { return };
+        let Some(preferred_for) = self.plan.as_ref().map(|plan| plan.policy.preferred_for) else { return };
         let Some(reserved) = self.reserve_seat(seat, None) else { return };
         let Some(lane) = self.lane_of(slot) else { return };
         let at = self.at;

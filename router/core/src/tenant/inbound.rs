@@ -320,12 +320,12 @@ impl Tenant {
     }
 
     fn last_seat_of(&self, plan: &Plan, customer: CustomerId) -> SeatId {
-        if customer.is_none() || plan.policy.base.last_seat_within == Millis(0) {
+        if customer.is_none() || plan.policy.last_seat_within == Millis(0) {
             return SeatId::NONE;
         }
         let slot = self.customer_index.find(u128::from(customer.0), |s| self.customers.get(s).is_some_and(|c| c.id == customer));
         match slot.and_then(|s| self.customers.get(s)) {
-            Some(known) if self.at.since(known.served_at) <= plan.policy.base.last_seat_within => known.seat,
+            Some(known) if self.at.since(known.served_at) <= plan.policy.last_seat_within => known.seat,
             _ => SeatId::NONE,
         }
     }
@@ -525,7 +525,7 @@ impl Tenant {
         self.join_lane_set(slot, lane_set);
         let Some(plan) = &self.plan else { return };
         let (queue, class) = (&plan.queues[usize::from(asked.queue)], plan.classes[usize::from(asked.class)]);
-        let preferred_for = plan.policy.base.preferred_for;
+        let preferred_for = plan.policy.preferred_for;
         let name = queue.name;
         self.leave_owner(slot);
         let reserved = self.reserve_seat(asked.preferred, excluded);
@@ -728,6 +728,6 @@ pub(super) fn idle_close_after(plan: &Plan, c: &Conversation) -> Millis {
         Owner::Lane | Owner::Offer | Owner::Seat | Owner::Aside | Owner::Pending => {
             plan.classes[usize::from(c.class)].idle_close_after
         }
-        Owner::Nobody | Owner::Bot | Owner::Manual => plan.policy.base.idle_close_after,
+        Owner::Nobody | Owner::Bot | Owner::Manual => plan.policy.idle_close_after,
     }
 }

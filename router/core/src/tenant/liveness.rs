@@ -4,7 +4,6 @@ use super::matching::Change as Matched;
 use super::state::{NOWHERE, Owner, Seat, Step};
 use super::{Delta, Tenant};
 use crate::liveness::{Agents, Exclusions, Holds};
-use crate::policy::Options;
 use crate::policy::capacity::{Capacity, Held};
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -74,9 +73,9 @@ impl Tenant {
         self.version >= since::LIVENESS
     }
 
-    /// The options of the active policy.
-    pub fn policy_options(&self) -> Options {
-        self.plan.as_ref().map_or_else(Options::default, |plan| plan.policy.options)
+    /// The active policy's `exclude_for`.
+    pub(super) fn exclude_for(&self) -> Millis {
+        self.policy().map_or(crate::policy::DEFAULT_EXCLUDE_FOR, |policy| policy.exclude_for)
     }
 
     fn seat_in(&self, market: SeatSlot) -> Option<(u32, &Seat)> {
@@ -87,7 +86,7 @@ impl Tenant {
     /// An agent has declined, missed or transferred the contact of this ticket.
     pub(super) fn exclude(&mut self, ticket: TicketSlot, seat: SeatId, declined: bool) {
         if self.keeps_live() {
-            let lasts = self.policy_options().exclude_for;
+            let lasts = self.exclude_for();
             self.liveness.exclusions.add(&mut self.market, ticket, seat, declined, self.at, lasts);
         } else {
             self.market.ticket_exclude(ticket, seat);
@@ -119,7 +118,7 @@ impl Tenant {
         let Some(lane) = last.and_then(|lanes| self.market.lane_spec(LaneId(lanes[0]))) else { return };
         let mut others = self.seats.iter().filter(|(_, seat)| seat.id != ai && !self.seat_access(seat.id).disabled);
         if !others.any(|(_, seat)| seat.units >= c.weight && lane.requires.admits(&canonical(seat.profile()))) {
-            let (ticket, lasts) = (TicketSlot(c.ticket), self.policy_options().exclude_for);
+            let (ticket, lasts) = (TicketSlot(c.ticket), self.exclude_for());
             self.liveness.exclusions.add(&mut self.market, ticket, ai, false, self.at + SOLE_AI_PAUSE, lasts);
             self.steps.push_front(Step::Review { conversation });
         }

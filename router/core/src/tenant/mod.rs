@@ -53,26 +53,24 @@ mod schedule;
 mod seat;
 mod shift;
 mod snapshot;
-mod snapshot_old;
 mod state;
 mod task;
 mod ticket_reply;
 mod timing;
 mod transfer;
+pub(crate) mod upgrade;
 mod video;
 mod views;
 
-pub use access::{ACCESS_SINCE, AccessChange, SeatAccess};
+pub use access::{AccessChange, SeatAccess};
 #[doc(hidden)]
 pub use accounts::ACCOUNT_REMOVAL;
 pub use assignment_view::{ContactState, ContactStatus};
 pub use browse::{AccountView, AgentView, ContactView, ConversationView, OwnerRole, SupplyView};
 pub use digest::Digests;
 pub use identity::{LinkedView, Proof};
-pub use names::NAMES_SINCE;
 pub use order::{ORDERS_MAX, OrderStage, OrderView};
-pub use peak::PEAK_PLANS_SINCE;
-pub use residence::{Abode, MOVES_MAX, MOVES_SINCE, Move};
+pub use residence::{Abode, MOVES_MAX, Move};
 pub use snapshot::RestoreError;
 pub use views::{ClassTable, OpenContact, OpenStage, QueueView, SeatView};
 
@@ -150,8 +148,6 @@ pub struct Tenant {
     next_offer: u64,
     next_effect: u64,
     ledger: Ledger,
-    /// The exits for which the released ledger has no place of their own.
-    newer_exits: crate::compat::NewerExits,
     held_back: HeldBack,
     beside: Beside,
     liveness: liveness::Liveness,
@@ -189,7 +185,7 @@ pub struct Tenant {
     dirty_conversations: Dirty,
     dirty_seats: Dirty,
     dirty_engagements: Dirty,
-    #[cfg(feature = "rig")]
+    /// See [`Self::set_probe`].
     probe: Option<fn(ConversationId)>,
 }
 
@@ -268,7 +264,6 @@ impl Tenant {
             next_offer: 1,
             next_effect: 1,
             ledger: Ledger::default(),
-            newer_exits: Default::default(),
             held_back: HeldBack::default(),
             beside: Beside::default(),
             liveness: liveness::Liveness::default(),
@@ -300,7 +295,6 @@ impl Tenant {
             dirty_conversations: Dirty::new(limits.conversations),
             dirty_seats: Dirty::new(limits.seats),
             dirty_engagements: Dirty::new(limits.engagements),
-            #[cfg(feature = "rig")]
             probe: None,
         };
         new.decide_by(1);
@@ -393,18 +387,17 @@ impl Tenant {
         }
     }
 
-    /// Installs a hook that runs inside the planning of steps about a conversation; tests plant panics with it.
-    #[cfg(feature = "rig")]
+    /// Installs a hook that runs inside the planning of steps about a conversation, to test how a program handles a poisoned step.
+    ///
+    /// Only the code that owns the tenant can install one: no input does, and no snapshot holds it.
     pub fn set_probe(&mut self, probe: Option<fn(ConversationId)>) {
         self.probe = probe;
     }
 
     fn probe(&self, conversation: ConversationId) {
-        #[cfg(feature = "rig")]
         if let Some(probe) = self.probe {
             probe(conversation);
         }
-        let _ = conversation;
     }
 
     fn run<O: Onlooker>(&mut self, mut fresh: Option<(Timestamp, Seq, &Input<'_>)>, onlooker: &mut O) {

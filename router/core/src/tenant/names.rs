@@ -14,8 +14,6 @@ use tidegate_model::internal::since;
 use tidegate_model::name::{symbol, written_symbol};
 use tidegate_model::{ConversationId, Level, QueueName, SkillName};
 
-/// The first version of the deciding code that keeps names and accepts `Admin::Names`.
-pub const NAMES_SINCE: u32 = since::NAMES;
 /// New names between two sweeps.
 const RECENT_MAX: usize = 1_024;
 

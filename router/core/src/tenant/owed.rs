@@ -5,10 +5,10 @@
 use super::Tenant;
 use super::inbound::idle_close_after;
 use super::state::{Conversation, Owner};
-use crate::policy::AutoClose;
 use crate::policy::plan::Plan;
 use tidegate_model::internal::since;
 use tidegate_model::output::{Item, RequeueReason};
+use tidegate_model::policy::AutoClose;
 use tidegate_model::record::Exit;
 use tidegate_model::{ContactId, SeatId, Timestamp};
 
@@ -74,7 +74,7 @@ impl Tenant {
         let waits_for_customer = || c.owner == Owner::Pending || (c.dialogue.waits_for_customer() && self.is_keepable(slot));
         match queue.workflow().auto_close {
             AutoClose::Never if waits_for_customer() => Timestamp::NEVER,
-            AutoClose::After(span) if waits_for_customer() => queue.after_open(plan.policy.base(), c.last_event_at, span),
+            AutoClose::After(span) if waits_for_customer() => queue.after_open(&plan.policy, c.last_event_at, span),
             _ => by_clock,
         }
     }

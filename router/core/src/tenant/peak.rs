@@ -15,9 +15,6 @@ use tidegate_model::name::symbol;
 use tidegate_model::output::{Chain, Item, Refusal};
 use tidegate_model::{Millis, QueueName, ReasonName, SeatId, Timestamp};
 
-/// First version of the deciding code that has peak plans.
-pub const PEAK_PLANS_SINCE: u32 = since::PEAK_PLANS;
-
 impl Tenant {
     /// The peak plans of the active policy.
     pub fn peak_plans(&self) -> &[PeakPlan] {

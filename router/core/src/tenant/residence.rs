@@ -27,8 +27,6 @@ use tidegate_model::{CellId, ContactId, Seq, TenantId, Timestamp};
 
 /// Moves of one tenant at most.
 pub const MOVES_MAX: usize = 1_000;
-/// From this version of the deciding code on a tenant can be exported: older releases do not read a move's entries.
-pub const MOVES_SINCE: u32 = since::MOVES;
 
 const DONE: Outcome = Outcome::Done { contact: ContactId::NONE, n: 0 };
 const REPEATED: Outcome = Outcome::Duplicate { n: 0 };

@@ -1,6 +1,6 @@
 //! Snapshot and restore of a whole tenant: everything that decides, free lists, heap and unfinished work included.
 //!
-//! One format byte, then [tagged sections](crate::sections); new state takes the next tag. Formats 2 to 9 are in `snapshot_old.rs`.
+//! One format byte, then [tagged sections](crate::sections); new state takes the next tag. Formats 2 to 9 are in [`super::upgrade`].
 //! Look-up tables are rebuilt. The gate is restore-then-continue equals continue: an equal digest at restore proved too little when the shape
 //! of this machine was first measured (free slots' order, held tickets and the timers' order were forgotten unseen).
 
@@ -11,6 +11,7 @@ use super::state::NOWHERE;
 use crate::SEM_VERSION;
 use crate::fields::{Fields, Malformed};
 use crate::guard::Guard;
+use crate::ledger::stored;
 use crate::payload;
 use crate::policy::WholePolicy;
 use crate::policy::plan::Plan;
@@ -18,7 +19,6 @@ use crate::sections::{self, Reader, Writer};
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
-use serde::Serialize;
 use serde::de::DeserializeOwned;
 use thiserror::Error;
 use tidegate_matcher::market::Market;
@@ -40,7 +40,7 @@ const PEAK: u8 = 9;
 const ROUTING: u8 = 10;
 const CLOCK_OFFSET: u8 = 11;
 const CANCELLED: u8 = 12;
-const NEWER_EXITS: u8 = 13;
+const LATER_EXITS: u8 = 13;
 const DIALOGUES: u8 = 14;
 const ASSIGNMENTS: u8 = 15;
 const SCHEDULE: u8 = 16;
@@ -88,12 +88,9 @@ impl Tenant {
         assert!(self.outputs.is_empty(), "drain the outputs before a snapshot");
         // Room at once: growing by doubling would copy the whole several times. Untouched pages cost nothing.
         out.reserve(self.conversations.len() as usize * 192 + (1 << 16));
-        if self.version < since::SECTIONS {
-            return self.snapshot_old(out);
-        }
         out.push(FORMAT);
         let mut sections = Writer(out);
-        sections.bytes(RECORDS, |out| self.write_records(out, |plan| plan.policy.encode(since::SECTIONS)));
+        sections.bytes(RECORDS, |out| self.write_records(out));
         sections.bytes(MARKET, |out| self.market.encode(out));
         sections.value_if(self.residence != Residence::default(), RESIDENCE, &self.residence);
         sections.value(LIVENESS, &self.liveness);
@@ -104,9 +101,9 @@ impl Tenant {
         sections.value_if(!self.peak.is_empty(), PEAK, &self.peak);
         sections.value_if(!self.routing.is_empty(), ROUTING, &self.routing);
         sections.value_if(self.clock_offset_ms != 0, CLOCK_OFFSET, &self.clock_offset_ms);
-        let [cancelled, others @ ..] = self.newer_exits.0;
+        let [cancelled, others @ ..] = self.ledger.exits.later();
         sections.value_if(cancelled != 0, CANCELLED, &cancelled);
-        sections.value_if(others != [0; 3], NEWER_EXITS, &others);
+        sections.value_if(others != [0; 3], LATER_EXITS, &others);
         let dialogues = self.dialogues();
         sections.value_if(self.has_outcomes(), DIALOGUES, &dialogues);
         sections.value_if(!self.assignments.is_empty(), ASSIGNMENTS, &self.assignments);
@@ -140,7 +137,7 @@ impl Tenant {
         let mut required = |tag| sections.bytes(tag).ok().flatten().ok_or(unreadable("cut short"));
         let (mut records, market) = (Fields(required(RECORDS)?), required(MARKET)?);
         let market = Market::decode(market).map_err(|_| unreadable("market"))?;
-        let mut t = Self::read::<Vec<u8>, Beside>(&mut records, market, guard, |bytes| payload::read_stored_policy(&bytes))?;
+        let mut t = Self::read::<Vec<u8>, Beside>(&mut records, market, guard, |bytes| payload::policy::decode_stored(&bytes))?;
         t.residence = sections.value_or_default(RESIDENCE)?;
         t.restore_liveness(sections.value(LIVENESS)?.ok_or(Malformed)?)?;
         t.names = sections.value(NAMES)?.ok_or(Malformed)?;
@@ -151,9 +148,9 @@ impl Tenant {
         t.peak.index();
         t.restore_routing(sections.value_or_default(ROUTING)?)?;
         t.set_clock_offset(sections.value_or_default(CLOCK_OFFSET)?);
-        let [cancelled, others @ ..] = &mut t.newer_exits.0;
-        *cancelled = sections.value_or_default(CANCELLED)?;
-        *others = sections.value_or_default(NEWER_EXITS)?;
+        let cancelled = sections.value_or_default(CANCELLED)?;
+        let [missed, not_connected, in_menu] = sections.value_or_default(LATER_EXITS)?;
+        t.ledger.exits.separate([cancelled, missed, not_connected, in_menu]);
         t.restore_dialogues(sections.value_or_default(DIALOGUES)?)?;
         t.restore_assignments(sections.value_or_default(ASSIGNMENTS)?)?;
         t.restore_schedule(sections.value_or_default(SCHEDULE)?)?;
@@ -182,8 +179,9 @@ impl Tenant {
         }
     }
 
-    /// The records that every format has, in the order of [`Self::read`]. `policy` gives a plan's policy as the format stores it.
-    pub(super) fn write_records<'t, P: Serialize>(&'t self, out: &mut Vec<u8>, policy: impl Fn(&'t Plan) -> P) {
+    /// The records that every format has, in the order of [`Self::read`].
+    fn write_records(&self, out: &mut Vec<u8>) {
+        let policy = |plan: &Plan| plan.policy.encode(since::SECTIONS);
         let records = (
             (self.id, self.limits, self.version),
             (self.now, self.at, self.seq),
@@ -195,7 +193,7 @@ impl Tenant {
             self.dedup.dump(),
             &self.timers,
             (self.next_contact, self.next_offer, self.next_effect),
-            (self.ledger, self.held_back, &self.steps, &self.backlog),
+            (stored::Ledger::from(self.ledger), self.held_back, &self.steps, &self.backlog),
             (self.output_chain, self.decision_chain, self.decision_count, self.state_chain),
             (&self.dirty_conversations, &self.dirty_seats, &self.dirty_engagements),
             &self.beside,
@@ -208,10 +206,10 @@ impl Tenant {
         fields: &mut Fields<'_>,
         market: Market,
         guard: Guard,
-        whole: fn(P) -> Option<WholePolicy>,
+        read_policy: fn(P) -> Option<WholePolicy>,
     ) -> Result<Self, RestoreError> {
         let compile = |(hash, policy): ([u8; 32], P)| {
-            whole(policy).and_then(|policy| Plan::compile(hash, policy).ok()).ok_or(RestoreError::Unreadable("policy"))
+            read_policy(policy).and_then(|policy| Plan::compile(hash, policy).ok()).ok_or(RestoreError::Unreadable("policy"))
         };
         let (id, limits, version): (TenantId, Limits, u32) = fields.next()?;
         if version > SEM_VERSION {
@@ -234,7 +232,8 @@ impl Tenant {
         t.dedup.read(fields)?;
         t.timers.read(fields)?;
         (t.next_contact, t.next_offer, t.next_effect) = fields.next()?;
-        (t.ledger, t.held_back, t.steps, t.backlog) = fields.next()?;
+        t.ledger = fields.next::<stored::Ledger>()?.into();
+        (t.held_back, t.steps, t.backlog) = fields.next()?;
         (t.output_chain, t.decision_chain, t.decision_count, t.state_chain) = fields.next()?;
         (t.dirty_conversations, t.dirty_seats, t.dirty_engagements) = fields.next()?;
         t.beside = fields.next::<B>()?.into();

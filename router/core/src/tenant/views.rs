@@ -13,7 +13,7 @@ use tidegate_model::{
     AccountId, ClassName, ContactId, ConversationId, EffectId, Level, Millis, OfferId, QueueName, SeatId, SkillName, Timestamp,
 };
 
-use crate::ledger::{ExitTotals, Ledger};
+use crate::ledger::Ledger;
 
 /// A queue as operators see it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -145,13 +145,8 @@ impl Tenant {
         self.seats.get(self.seat_slot(id)?).map(|seat| seat.name.as_str())
     }
 
-    /// Contacts that left, by exit. Those cancelled before version 9 of the deciding code count as refused.
-    pub fn exit_totals(&self) -> ExitTotals {
-        let newer = core::array::from_fn(|place| self.newer_exits.0[place].saturating_sub(self.campaigns.newer_exits.0[place]));
-        crate::compat::exit_totals(&self.ledger().exits, crate::compat::NewerExits(newer))
-    }
-
-    /// The ledger. Like [`Self::exit_totals`], it leaves out the contacts of outbound campaigns.
+    /// The ledger, without the contacts of outbound campaigns. Contacts cancelled before version 9 of the deciding code count as
+    /// refused.
     pub fn ledger(&self) -> Ledger {
         self.inbound_ledger()
     }
@@ -162,13 +157,8 @@ impl Tenant {
     }
 
     /// The active policy.
-    pub fn whole_policy(&self) -> Option<&crate::policy::WholePolicy> {
+    pub fn policy(&self) -> Option<&crate::policy::WholePolicy> {
         self.plan.as_ref().map(|p| &p.policy)
-    }
-
-    /// The [base](crate::policy::WholePolicy::base) of the active policy, to look up queues, classes and hours.
-    pub fn base_policy(&self) -> Option<&tidegate_model::policy::Policy> {
-        self.whole_policy().map(crate::policy::WholePolicy::base)
     }
 
     /// Version of the deciding code that this tenant decides by.

@@ -1,9 +1,10 @@
 //! Disabling and removing an agent, and what a snapshot keeps of it.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use tidegate_core::tenant::{ACCESS_SINCE, AccessChange};
+use tidegate_core::tenant::AccessChange;
 use tidegate_core::{Guard, Tenant, payload};
 use tidegate_model::input::{Admin, Input, SeatAct, SeatInput};
+use tidegate_model::internal::since;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Outcome, Output, Refusal};
 use tidegate_model::policy::AgentProfile;
@@ -44,7 +45,7 @@ fn sign_in(tenant: &mut Tenant) -> Option<Refusal> {
 
 #[test]
 fn removal_frees_the_place_and_a_repeat_spares_the_next_agent() {
-    let mut tenant = tenant(ACCESS_SINCE);
+    let mut tenant = tenant(since::ACCESS);
     assert_eq!(sign_in(&mut tenant), None);
     assert_eq!(change(&mut tenant, AccessChange::Remove, 0), Some(Refusal::Unfit));
     assert_eq!(change(&mut tenant, AccessChange::Disable, 0), None);
@@ -65,7 +66,7 @@ fn removal_frees_the_place_and_a_repeat_spares_the_next_agent() {
 
 #[test]
 fn earlier_versions_refuse_the_payload() {
-    let mut tenant = tenant(ACCESS_SINCE - 1);
+    let mut tenant = tenant(since::ACCESS - 1);
     assert_eq!(change(&mut tenant, AccessChange::Disable, 0), Some(Refusal::Malformed));
     assert_eq!(sign_in(&mut tenant), None);
 }

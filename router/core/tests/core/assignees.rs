@@ -415,7 +415,7 @@ fn a_golden_snapshot_with_assignees_is_read_and_its_log_replays() {
     let read = |name| std::fs::read(golden.join(name)).expect("golden data");
     let tenant = Tenant::restore(&read("tenant.bin"), crate::support::guard()).expect("restored");
     let states: Vec<_> = tenant.assigned_to(SeatId(1)).iter().map(|status| status.state()).collect();
-    assert_eq!((tenant.check(), states, tenant.exit_totals().get("missed")), (Ok(()), vec![Pending, Snoozed, Reserved], 1));
+    assert_eq!((tenant.check(), states, tenant.ledger().exits.get("missed")), (Ok(()), vec![Pending, Snoozed, Reserved], 1));
     let (bytes, mut log) = (read("log.bin"), Vec::new());
     let mut rest = &bytes[..];
     while let Some((length, after)) = rest.split_first_chunk() {

@@ -4,8 +4,8 @@
 //! outputs, which no load of the machine can move: what one call may emit bounds how long any other tenant waits for it.
 
 use crate::support::{guard, nightly};
-use tidegate_core::rig::OTHER_POLICY;
 use tidegate_core::{Tenant, payload, policy};
+use tidegate_harness::audit::OTHER_POLICY;
 use tidegate_model::input::{Admin, ContactRequest, FirstOwner, Inbound, InboundAct, Input};
 use tidegate_model::limits::Limits;
 use tidegate_model::policy::{AccountProfile, Delivery};
@@ -24,7 +24,7 @@ fn crowd(waiting: u64, fuel: u32) -> Tenant {
     let mut tenant = Tenant::new(TenantId(1), limits, guard());
     let account = payload::account(&AccountProfile::new("web", Delivery::View));
     tenant.handle(Timestamp(1), Seq(1), Input::Admin(Admin::Account { account: AccountId(1), profile: &account }));
-    let plan = policy::encode(&policy::parse("burst.toml", POLICY).expect("a good policy"));
+    let plan = policy::WholePolicy::parse("burst.toml", POLICY).expect("a good policy").encode(1);
     tenant.handle(Timestamp(1), Seq(2), Input::Admin(Admin::Policy { hash: [1; 32], plan: &plan }));
     for n in 1..=waiting {
         let act = InboundAct::Begin { with: FirstOwner::Queue, request: ContactRequest::default() };
@@ -51,7 +51,7 @@ fn timers_due_at_once_are_worked_off_a_fuel_at_a_time() {
             most = most.max(drain(&mut tenant));
             calls += 1;
         }
-        assert_eq!(tenant.ledger().exits[4], waiting, "everybody's time was up");
+        assert_eq!(tenant.ledger().exits.get("timed_out"), waiting, "everybody's time was up");
         assert!(most <= 2 * fuel as usize, "{most} outputs in one call of fuel {fuel}");
         assert!(calls >= waiting / u64::from(fuel), "{calls} calls: the burst was not cut");
         assert_eq!(tenant.check(), Ok(()));
@@ -63,7 +63,7 @@ fn a_swap_over_everybody_is_worked_off_a_fuel_at_a_time() {
     let waiting = nightly(20_000, 100_000) as u64;
     let fuel = 2_048;
     let mut tenant = crowd(waiting, fuel);
-    let plan = policy::encode(&policy::parse("rig.toml", OTHER_POLICY).expect("the rig's policy"));
+    let plan = policy::WholePolicy::parse("rig.toml", OTHER_POLICY).expect("the rig's policy").encode(1);
     tenant.handle(Timestamp(2_000), Seq(1 << 32), Input::Admin(Admin::Policy { hash: [2; 32], plan: &plan }));
     let mut calls = 1;
     let mut replied = drain(&mut tenant);

@@ -4,7 +4,7 @@ use crate::scenario::{Floor, PLAIN, WEB};
 use crate::support::guard;
 use tidegate_core::Tenant;
 use tidegate_model::annotation::Annotation;
-use tidegate_model::call::{CALLS_SINCE, Call, CallEvent};
+use tidegate_model::call::{Call, CallEvent};
 use tidegate_model::input::{Admin, InboundAct, Input, SeatAct};
 use tidegate_model::internal::{FORWARDED, since};
 use tidegate_model::output::{Outcome, Presence, Refusal};
@@ -15,7 +15,7 @@ const WEEK: u64 = 7 * 86_400_000;
 
 fn floor(seats: u64) -> Floor {
     let mut floor = Floor::new(PLAIN, seats);
-    floor.send(&Input::Admin(Admin::Version(CALLS_SINCE)));
+    floor.send(&Input::Admin(Admin::Version(since::CALLS)));
     floor
 }
 
@@ -49,7 +49,7 @@ fn late_speech_begins_no_contact_and_older_versions_refuse_calls() {
     let mut floor = floor(1);
     assert_eq!((event(&mut floor, CallEvent::Speech, 1, 0), floor.tenant.ledger().offered), (None, 0));
     let mut older = Floor::new(PLAIN, 1);
-    older.send(&Input::Admin(Admin::Version(CALLS_SINCE - 1)));
+    older.send(&Input::Admin(Admin::Version(since::CALLS - 1)));
     assert_eq!(event(&mut older, CallEvent::Started, 1, 0), Some(Refusal::Malformed));
 }
 

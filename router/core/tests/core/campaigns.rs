@@ -109,7 +109,7 @@ fn an_agent_is_held_while_a_call_rings_and_inbound_gets_them_afterwards() {
     assert_eq!((floor.offered(), final_result(floor, 1)), (vec![(inbound, SeatId(1))], None));
     floor.seat(1, SeatAct::WrapUp { claim, code });
     assert_eq!((final_result(floor, 1), of(floor, 1).seat, of(floor, 1).disposition), (Some(Connected), SeatId(1), code));
-    assert_eq!((floor.tenant.ledger().offered, floor.tenant.exit_totals().get("served")), (1, 0));
+    assert_eq!((floor.tenant.ledger().offered, floor.tenant.ledger().exits.get("served")), (1, 0));
 }
 
 /// Agent 1 has transferred an answered call to agent 2, and is wrapping up this claim.

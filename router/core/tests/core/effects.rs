@@ -6,7 +6,7 @@
 use crate::scenario::{Floor, PLAIN, PUSH};
 use crate::support::{Run, apply, nightly, seed};
 use std::collections::BTreeMap;
-use tidegate_core::rig::RigConfig;
+use tidegate_harness::audit::RigConfig;
 use tidegate_model::codec;
 use tidegate_model::input::{Admin, EffectOutcome, EffectResult, EffectResults, FirstOwner, InboundAct, Input, SeatAct};
 use tidegate_model::limits::{EFFECT_RESULTS_MAX, Limits};

@@ -8,7 +8,7 @@ use crate::scenario::{Floor, PLAIN};
 use crate::support::{Run, guard, nightly, seed};
 use tidegate_core::Tenant;
 use tidegate_core::explain::{Answer, Explainer, Explanation, Proof, Story};
-use tidegate_core::rig::{OTHER_POLICY, RigConfig};
+use tidegate_harness::audit::{OTHER_POLICY, RigConfig};
 use tidegate_matcher::market::Change;
 use tidegate_model::codec;
 use tidegate_model::input::SeatAct;

@@ -4,7 +4,7 @@
 
 use crate::support::{Run, apply, guard, nightly, seed};
 use tidegate_core::Tenant;
-use tidegate_core::rig::{OTHER_POLICY, RigConfig};
+use tidegate_harness::audit::{OTHER_POLICY, RigConfig};
 use tidegate_model::input::Input;
 use tidegate_model::limits::Limits;
 use tidegate_model::{Seq, TenantId, Timestamp};

@@ -7,7 +7,7 @@
 use crate::scenario::{Floor, PUSH};
 use crate::support::{Run, apply, guard, nightly, seed};
 use tidegate_core::Tenant;
-use tidegate_core::rig::RigConfig;
+use tidegate_harness::audit::RigConfig;
 use tidegate_model::codec;
 use tidegate_model::input::{
     Admin, ContactRequest, EffectOutcome, EffectResult, EffectResults, FirstOwner, InboundAct, Input, SeatAct,
@@ -60,7 +60,7 @@ fn a_place_that_one_seat_frees_goes_to_a_contact_that_only_another_can_serve() {
         let next = contacts.get(i + 1).map(|contact| (*contact, SeatId(seat + 1)));
         assert_eq!(floor.offered(), next.into_iter().collect::<Vec<_>>(), "in the very entry that frees the place");
     }
-    assert_eq!(floor.tenant.ledger().exits[0], 3);
+    assert_eq!(floor.tenant.ledger().exits.get("served"), 3);
 }
 
 #[test]
@@ -121,7 +121,7 @@ fn seats_take_turns_at_the_places_that_come_free() {
         floor.seat(seat, SeatAct::End { claim });
     }
     assert_eq!(served[..5], [1, 1, 2, 3, 1], "the place went to the first of the round, and then to each in its turn");
-    assert_eq!(floor.tenant.ledger().exits[0], 32);
+    assert_eq!(floor.tenant.ledger().exits.get("served"), 32);
 }
 
 #[test]
@@ -212,7 +212,7 @@ fn a_full_table_is_the_same_under_any_fuel_and_after_a_restore() {
     let limits = Limits { engagements: 2, effects: 3, pending_inputs: 1 << 16, ..small };
     let mut run = Run::new(RigConfig { seats: 90, ..RigConfig::small(seed(41)) }, limits);
     run.steps(nightly(2_000, 60_000));
-    assert!(run.tenant.ledger().exits[0] > 3, "{:?}", run.tenant.ledger());
+    assert!(run.tenant.ledger().exits.get("served") > 3, "{:?}", run.tenant.ledger());
     let end = run.rig.now() + tidegate_model::Millis(1);
     let finish = |tenant: &mut Tenant| {
         while tenant.next_deadline().is_some_and(|at| at <= end) {

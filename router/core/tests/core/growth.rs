@@ -3,8 +3,8 @@
 use crate::scenario::{Floor, PLAIN, WEB};
 use crate::support::{Run, apply, guard, replay, seed};
 use std::collections::VecDeque;
-use tidegate_core::rig::RigConfig;
 use tidegate_core::{SEM_VERSION, Tenant};
+use tidegate_harness::audit::RigConfig;
 use tidegate_model::input::{Admin, ContactRequest, FirstOwner, Inbound, InboundAct, Input, SeatAct, SeatInput};
 use tidegate_model::internal::{since, size};
 use tidegate_model::limits::Limits;

@@ -328,7 +328,7 @@ fn every_example_happens_as_it_is_written() {
 #[test]
 fn every_policy_of_the_guide_is_sound() {
     for (heading, policy) in blocks(GUIDE, "toml") {
-        if let Err(errors) = tidegate_core::policy::parse("guide.toml", policy) {
+        if let Err(errors) = tidegate_core::policy::WholePolicy::parse("guide.toml", policy) {
             panic!("{heading}: {errors}");
         }
     }

@@ -291,13 +291,14 @@ fn snapshots_from_before_and_after_the_first_proofs_are_read() {
     let mut tenant = Tenant::new(TenantId(1), Limits { conversations: 64, ..Limits::SMALL }, guard());
     let mut again = |version: u8, later: usize, entries: &[Vec<u8>]| {
         entries.iter().for_each(|entry| apply(&mut tenant, entry, |_| {}));
-        let mut bytes = Vec::new();
-        tenant.snapshot(&mut bytes);
-        let length = u64::from_le_bytes(bytes[1..9].try_into().expect("eight bytes")) as usize;
-        let dropped: Vec<u8> = bytes.drain(9 + length - later..9 + length).collect();
+        let mut current = Vec::new();
+        tenant.snapshot(&mut current);
+        // After the format byte, the first two sections: a tag, a length and the bytes.
+        let length = |section: &[u8]| u64::from_le_bytes(section[1..9].try_into().expect("eight bytes")) as usize;
+        let (records, rest) = current[10..].split_at(length(&current[1..]));
+        let (records, dropped) = records.split_at(records.len() - later);
         assert_eq!(dropped, vec![0; later]);
-        bytes[0] = version;
-        bytes[1..9].copy_from_slice(&((length - later) as u64).to_le_bytes());
+        let bytes = [&[version], &(records.len() as u64).to_le_bytes()[..], records, &rest[9..9 + length(rest)]].concat();
         let restored = Tenant::restore(&bytes, guard()).expect("an older snapshot");
         assert_eq!(restored.full_digest(), tenant.full_digest());
         restored

@@ -4,7 +4,7 @@
 
 use crate::support::{Run, nightly, seed};
 use std::collections::BTreeMap;
-use tidegate_core::rig::{OTHER_POLICY, POLICY, RigConfig};
+use tidegate_harness::audit::{OTHER_POLICY, POLICY, RigConfig};
 use tidegate_model::ContactId;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Item, Output};
@@ -30,7 +30,7 @@ fn every_contact_has_one_owner_one_exit_and_no_seat_is_over_its_capacity() {
             }
         }
         let ledger = run.tenant.ledger();
-        assert!(ledger.exits[0] > 100, "seed {seed}: a floor that serves nobody proves nothing: {ledger:?}");
+        assert!(ledger.exits.get("served") > 100, "seed {seed}: a floor that serves nobody proves nothing: {ledger:?}");
         assert_eq!(ledger.poisoned, 0);
         assert!(ledger.duplicates > 0 && ledger.refused_inputs > 0, "seed {seed}: mischief did not happen: {ledger:?}");
     }

@@ -3,7 +3,7 @@
 use crate::scenario::{Floor, PLAIN, WEB};
 use crate::support::{Run, apply, guard, seed};
 use tidegate_core::Tenant;
-use tidegate_core::rig::{OTHER_POLICY, POLICY, RigConfig};
+use tidegate_harness::audit::{OTHER_POLICY, POLICY, RigConfig};
 use tidegate_model::input::{Admin, ContactRequest, FirstOwner, InboundAct, Input};
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{LimitKind, Outcome, Refusal};

@@ -69,7 +69,7 @@ fn engagements_stop_at_their_limit_and_contacts_wait() {
         floor.seat(seat, SeatAct::End { claim });
         served += floor.exits().len();
     }
-    assert_eq!(floor.tenant.ledger().exits[0], 30);
+    assert_eq!(floor.tenant.ledger().exits.get("served"), 30);
 }
 
 #[test]

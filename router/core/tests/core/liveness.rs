@@ -3,10 +3,10 @@
 //! The seeded population declines, misses, transfers and signs out. Then every agent becomes ready and serves what is offered.
 
 use crate::support::{Run, nightly, replay, seed};
-use tidegate_core::rig::liveness::{BOUND, Liveness};
-use tidegate_core::rig::order::ONE_STEP;
-use tidegate_core::rig::{OTHER_POLICY, POLICY, RigConfig};
 use tidegate_core::{SEM_VERSION, Tenant};
+use tidegate_harness::audit::liveness::{BOUND, Liveness};
+use tidegate_harness::audit::order::ONE_STEP;
+use tidegate_harness::audit::{OTHER_POLICY, POLICY, RigConfig};
 use tidegate_model::input::{Admin, Input, SeatAct, SeatInput};
 use tidegate_model::limits::Limits;
 use tidegate_model::{CommandId, Millis, ReasonName, SeatId, codec};

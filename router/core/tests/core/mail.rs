@@ -5,7 +5,8 @@ use crate::support::guard;
 use tidegate_core::{Tenant, policy};
 use tidegate_model::file::{FileHash, FileRef};
 use tidegate_model::input::{Admin, ContactRequest, InboundAct, Input, SeatAct};
-use tidegate_model::mail::{MAIL_SINCE, Mail, Origin};
+use tidegate_model::internal::since;
+use tidegate_model::mail::{Mail, Origin};
 use tidegate_model::output::{Effect, Outcome, Refusal};
 use tidegate_model::{SeatId, Timestamp};
 
@@ -13,7 +14,7 @@ const HOUR: u64 = 3_600_000;
 
 fn floor(seats: u64) -> Floor {
     let mut floor = Floor::new(PLAIN, seats);
-    floor.send(&Input::Admin(Admin::Version(MAIL_SINCE)));
+    floor.send(&Input::Admin(Admin::Version(since::MAIL)));
     floor
 }
 
@@ -54,7 +55,7 @@ fn only_people_and_programs_begin_a_contact_and_only_an_agents_mail_is_sent() {
 #[test]
 fn older_versions_refuse_mail() {
     let mut floor = Floor::new(PLAIN, 1);
-    floor.send(&Input::Admin(Admin::Version(MAIL_SINCE - 1)));
+    floor.send(&Input::Admin(Admin::Version(since::MAIL - 1)));
     assert_eq!(arrive(&mut floor, Origin::Person), Outcome::Refused(Refusal::Malformed));
 }
 
@@ -81,9 +82,9 @@ fn deadlines_in_opening_hours_skip_the_weekend() {
         let text = format!(
             "deadlines_in_opening_hours = {option}\n{PLAIN}hours = 'office'\nclosed = 'wait'\ngives_up_after = '20h'\n{hours}"
         );
-        let (parsed, options) = policy::parse_with_options("p.toml", &text).expect("a policy");
+        let parsed = policy::WholePolicy::parse("p.toml", &text).expect("a policy");
         let mut floor = floor(0);
-        floor.send(&Input::Admin(Admin::Policy { hash: [2; 32], plan: &policy::encode_with_options(&parsed, options) }));
+        floor.send(&Input::Admin(Admin::Policy { hash: [2; 32], plan: &parsed.encode(1) }));
         restart(&mut floor);
         arrive(&mut floor, Origin::Person);
         floor.pass(ends_h * HOUR - 2_000);

@@ -1,4 +1,4 @@
-//! Properties of the tenant machine, one file each; they share one driver and one seeded population (feature `rig`).
+//! Properties of the tenant machine, one file each; they share one driver and one seeded population (`tidegate_harness::audit`).
 
 mod help_desk;
 mod room;

@@ -2,10 +2,11 @@
 
 use crate::scenario::{Floor, PLAIN, PUSH};
 use crate::support::{Run, apply, guard, nightly, seed};
-use tidegate_core::rig::RigConfig;
-use tidegate_core::tenant::{MOVES_MAX, MOVES_SINCE};
+use tidegate_core::tenant::MOVES_MAX;
 use tidegate_core::{Abode, Tenant};
+use tidegate_harness::audit::RigConfig;
 use tidegate_model::input::{Admin, InboundAct, Input, MoveAct, SeatAct};
+use tidegate_model::internal::since;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Effect, LimitKind, Moved, Outcome, Output, Refusal};
 use tidegate_model::{CellId, ContactId, Millis, SeatId, Seq, TenantId, Timestamp, codec};
@@ -53,7 +54,7 @@ fn import(machine: &mut Tenant, number: u32, state: &[u8]) {
 
 fn floor(seats: u64) -> Floor {
     let mut floor = Floor::new(PLAIN, seats);
-    floor.send(&Input::Admin(Admin::Version(MOVES_SINCE)));
+    floor.send(&Input::Admin(Admin::Version(since::MOVES)));
     floor
 }
 
@@ -72,7 +73,7 @@ fn a_tenant_that_is_moved_again_and_again_says_what_one_says_that_stays() {
     let limits = Limits { fuel: 24, conversations: 2_048, ..Limits::SMALL };
     let mut run = Run::new(RigConfig::small(seed(23)), limits);
     let mut version = Vec::new();
-    codec::encode(&mut version, TenantId(1), &Input::Admin(Admin::Version(MOVES_SINCE)));
+    codec::encode(&mut version, TenantId(1), &Input::Admin(Admin::Version(since::MOVES)));
     run.push(Timestamp(1), version);
     run.steps(nightly(6_000, 90_000));
 
@@ -91,7 +92,7 @@ fn a_tenant_that_is_moved_again_and_again_says_what_one_says_that_stays() {
             });
         }
         assert_eq!(found, expected, "entry {place}, behind {moves} moves");
-        if stays.version() < MOVES_SINCE || place % 97 > 0 {
+        if stays.version() < since::MOVES || place % 97 > 0 {
             continue;
         }
         let (next, number) = ((here + 1 + place % 2) % 3, moves + 1);

@@ -1,10 +1,10 @@
 //! I4: within one lane no later contact is offered while an earlier eligible one waits (recorded affinity reserve apart).
 //!
-//! Source: DESIGN §13. Judged by the naive checker that the rigs share (`tidegate_core::rig::order`), which is shown to say no.
+//! Source: DESIGN §13. Judged by the naive checker that the rigs share (`tidegate_harness::audit::order`), which is shown to say no.
 
 use crate::support::{Run, apply, nightly, seed};
-use tidegate_core::rig::RigConfig;
-use tidegate_core::rig::order::{ONE_STEP, Order};
+use tidegate_harness::audit::RigConfig;
+use tidegate_harness::audit::order::{ONE_STEP, Order};
 use tidegate_model::limits::Limits;
 use tidegate_model::output::Output;
 use tidegate_model::{Millis, Seq, codec};

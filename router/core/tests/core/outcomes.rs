@@ -50,7 +50,7 @@ fn a_customer_who_wrote_and_got_no_reply_is_missed_however_it_ends() {
         end(&mut floor);
         assert_eq!(floor.ended(), [if has_reply { answered } else { Exit::Missed }]);
         floor.restart();
-        let totals = floor.tenant.exit_totals();
+        let totals = floor.tenant.ledger().exits;
         assert_eq!((totals.get("missed"), totals.iter().map(|(_, count)| count).sum::<u64>()), (u64::from(!has_reply), 1));
     }
 }

@@ -2,9 +2,9 @@
 
 use crate::scenario::{Floor, PLAIN};
 use crate::support::{guard, replay};
-use tidegate_core::tenant::PEAK_PLANS_SINCE;
 use tidegate_core::{Tenant, policy};
 use tidegate_model::input::{Admin, ContactRequest, Input, SeatAct};
+use tidegate_model::internal::since;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{HandOver, Item, Outcome, Output, Refusal};
 use tidegate_model::{ClassName, Millis, QueueName, ReasonName};
@@ -28,7 +28,7 @@ fn text(rules: &[&str]) -> String {
 /// Nobody is signed in, and one contact has waited for 40 s: a newcomer is expected to wait 80 s.
 fn stalled(rules: &[&str]) -> Floor {
     let mut floor = Floor::new(PLAIN, 0);
-    floor.send(&Input::Admin(Admin::Version(PEAK_PLANS_SINCE)));
+    floor.send(&Input::Admin(Admin::Version(since::PEAK_PLANS)));
     assert!(matches!(floor.policy(&text(rules), 2), Outcome::Done { .. }));
     floor.begin(1);
     floor.pass(40_000);
@@ -148,7 +148,7 @@ fn a_plan_stays_on_through_a_replay_a_snapshot_and_a_policy_that_keeps_it() {
 #[test]
 fn older_versions_refuse_plans_and_switches() {
     let mut floor = Floor::new(PLAIN, 0);
-    floor.send(&Input::Admin(Admin::Version(PEAK_PLANS_SINCE - 1)));
+    floor.send(&Input::Admin(Admin::Version(since::PEAK_PLANS - 1)));
     assert_eq!(floor.policy(&text(&[CALLBACK]), 2), Outcome::Refused(Refusal::Malformed));
     assert_eq!(switch(&mut floor, "rush", MINUTE), Outcome::Refused(Refusal::Malformed));
 }
@@ -172,7 +172,7 @@ fn mistakes_in_a_plan_are_named() {
         (format!("{good}\n[[peak_plan]]\nname = 'rush'"), "duplicate name"),
         (format!("{good}{many}"), "32 peak plans at most"),
     ] {
-        let faults = policy::parse("p.toml", &wrong).expect_err(says);
+        let faults = policy::WholePolicy::parse("p.toml", &wrong).expect_err(says);
         assert!(faults.to_string().contains(says) && faults.0[0].line > 18, "{faults}");
     }
 }

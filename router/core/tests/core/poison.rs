@@ -5,7 +5,7 @@
 use crate::support::{Run, apply, guard, nightly, seed};
 use std::sync::Mutex;
 use tidegate_core::Tenant;
-use tidegate_core::rig::{Rig, RigConfig};
+use tidegate_harness::audit::{Rig, RigConfig};
 use tidegate_model::limits::Limits;
 use tidegate_model::output::Output;
 use tidegate_model::{ConversationId, TenantId, Timestamp};
@@ -48,7 +48,7 @@ fn planted_panics_cost_their_own_contacts_and_replicas_agree() {
     assert_eq!(run.tenant.check(), Ok(()));
     let ledger = run.tenant.ledger();
     assert_eq!(ledger.poisoned, poisoned.len() as u64);
-    assert!(ledger.exits[0] > 100, "others were served: {ledger:?}");
+    assert!(ledger.exits.get("served") > 100, "others were served: {ledger:?}");
 
     let mut replica = Tenant::new(TenantId(1), Limits::SMALL, guard());
     replica.set_probe(Some(probe));

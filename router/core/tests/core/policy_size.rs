@@ -3,9 +3,9 @@
 use crate::scenario::{Floor, PLAIN};
 use tidegate_core::{Distributor, policy};
 use tidegate_matcher::market::MarketLimits;
-use tidegate_model::Millis;
 use tidegate_model::output::Outcome;
-use tidegate_model::policy::{Class, Policy, Queue};
+use tidegate_model::policy::{Class, Queue};
+use tidegate_model::{Millis, Timestamp};
 
 const HEAD: &str = "name = 'p'\ndefault_queue = '0'\ndefault_class = 'c'\nclass = [{ name = 'c' }]\n";
 
@@ -14,8 +14,8 @@ fn list(n: usize, item: impl Fn(usize) -> String) -> String {
 }
 
 /// 4,096 queues, each overflowing into the next, and 4,096 classes of different slopes.
-fn largest() -> Policy {
-    let mut policy = policy::parse("p.toml", PLAIN).expect("a policy");
+fn largest() -> policy::WholePolicy {
+    let mut policy = policy::WholePolicy::parse("p.toml", PLAIN).expect("a policy");
     let queue = |i: usize| Queue {
         name: format!("q{i}"),
         overflow: (i < 4_095).then(|| format!("q{}", i + 1)),
@@ -39,17 +39,19 @@ fn four_thousand_queues_are_read_and_activated() {
 #[test]
 fn the_largest_policy_compiles_and_its_last_fault_is_found() {
     let mut policy = largest();
-    assert!(Distributor::new(MarketLimits { tickets: 1, seats: 1, lanes: 1, classes: 1 }, policy.clone()).is_ok());
+    assert!(
+        Distributor::with_policy(MarketLimits { tickets: 1, seats: 1, lanes: 1, classes: 1 }, policy.clone(), Timestamp(0)).is_ok()
+    );
     policy.queues[4_095].weight_ms = 1 << 40;
-    assert_eq!(policy::check(&policy).expect_err("too heavy").field, "queue \"q4095\".weight");
+    assert_eq!(policy.check().expect_err("too heavy").field, "queue \"q4095\".weight");
     policy.queues[4_095].overflow = Some("q4094".into());
-    assert!(policy::check(&policy).expect_err("a cycle").problem.ends_with("q4094 → q4095 → q4094"));
+    assert!(policy.check().expect_err("a cycle").problem.ends_with("q4094 → q4095 → q4094"));
 }
 
 #[test]
 fn thousands_of_unknown_names_give_faults_of_bounded_size() {
     let text = format!("{HEAD}queue = [\n{}]\n", list(4_000, |i| format!("{{name='{i}',overflow='zzz'}}\n")));
-    let faults = policy::parse("p.toml", &text).expect_err("unknown queues");
+    let faults = policy::WholePolicy::parse("p.toml", &text).expect_err("unknown queues");
     assert_eq!((faults.0.len(), faults.0[3_999].line), (4_000, 4_005));
     assert!(faults.0[0].remedy.ends_with("30, 31 and 3968 more"), "{}", faults.0[0].remedy);
     assert!(faults.to_string().len() < 4 * text.len());
@@ -61,5 +63,5 @@ fn a_long_expression_is_refused_before_it_is_multiplied_out() {
     let who = either.chain((20..4_000).map(|i| format!("s{i}"))).collect::<Vec<_>>().join(" and ");
     let skills = list(4_000, |i| format!("'s{i}'"));
     let text = format!("{HEAD}skills = [{skills}]\nqueue = [{{ name = '0', step = [{{ name = 's', who = '{who}' }}] }}]\n");
-    assert_eq!(policy::parse("p.toml", &text).expect_err("too long").0[0].problem, "the expression is too long");
+    assert_eq!(policy::WholePolicy::parse("p.toml", &text).expect_err("too long").0[0].problem, "the expression is too long");
 }

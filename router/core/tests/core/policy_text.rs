@@ -1,7 +1,8 @@
 //! The policy file: each mistake gets file, line, field, what was expected and the nearest valid name.
 
-use tidegate_core::policy::{self, check, encode, parse};
-use tidegate_core::rig::{OTHER_POLICY, POLICY};
+use tidegate_core::internal::parse_with_desk;
+use tidegate_core::policy::WholePolicy;
+use tidegate_harness::audit::{OTHER_POLICY, POLICY};
 use tidegate_model::limits::STEPS_MAX;
 
 const HOURS_OVERLAP: &str = "[[hours]]\nname = \"o\"\nzone = \"UTC\"\nopen = { mon = \"09:00-12:00, 11:00-13:00\" }\n";
@@ -12,9 +13,9 @@ const GOOD: &str = "name = \"p\"\ndefault_queue = \"sales\"\ndefault_class = \"r
 #[test]
 fn good_policies_are_read_and_survive_their_encoding() {
     for text in [GOOD, POLICY, OTHER_POLICY] {
-        let policy = parse("p.toml", text).expect("a good policy");
-        assert_eq!(check(&policy), Ok(()));
-        assert_eq!(tidegate_core::payload::read_policy(&encode(&policy)), Some(policy));
+        let policy = WholePolicy::parse("p.toml", text).expect("a good policy");
+        assert_eq!(policy.check(), Ok(()));
+        assert_eq!(WholePolicy::decode(&policy.encode(1)), Some(policy));
     }
 }
 
@@ -91,7 +92,7 @@ fn mistakes_are_named_with_line_and_remedy() {
         ),
     ];
     for (text, expected) in cases {
-        let errors = parse("p.toml", &text).expect_err(&text).to_string();
+        let errors = WholePolicy::parse("p.toml", &text).expect_err(&text).to_string();
         assert!(errors.contains(expected), "\n{text}\n expected: {expected}\n found:    {errors}");
         assert!(errors.starts_with("p.toml:"), "{errors}");
     }
@@ -100,7 +101,7 @@ fn mistakes_are_named_with_line_and_remedy() {
 #[test]
 fn all_mistakes_of_a_text_are_reported_in_order_of_lines() {
     let text = GOOD.replace("\"sales\"\ndefault_class", "\"no\"\ndefault_class") + "offer_timeout = \"x\"\nwrap_up = \"y\"\n";
-    let errors = parse("p.toml", &text).expect_err("three mistakes").0;
+    let errors = WholePolicy::parse("p.toml", &text).expect_err("three mistakes").0;
     assert_eq!(errors.iter().map(|e| e.line).collect::<Vec<_>>(), [2, 9, 10]);
 }
 
@@ -116,14 +117,14 @@ fn limits_are_kept_at_above_and_ten_times_above() {
         }
         text
     };
-    assert!(parse("p", &steps(STEPS_MAX)).is_ok());
+    assert!(WholePolicy::parse("p", &steps(STEPS_MAX)).is_ok());
     for n in [STEPS_MAX + 1, STEPS_MAX * 10] {
-        assert!(parse("p", &steps(n)).expect_err("too many").to_string().contains("1 to 16 steps"));
+        assert!(WholePolicy::parse("p", &steps(n)).expect_err("too many").to_string().contains("1 to 16 steps"));
     }
     let padded = |n: usize| format!("{GOOD}#{}", "x".repeat(n - GOOD.len() - 1));
-    assert!(parse("p", &padded(128 * 1024)).is_ok());
+    assert!(WholePolicy::parse("p", &padded(128 * 1024)).is_ok());
     for n in [128 * 1024 + 1, 1280 * 1024] {
-        assert!(parse("p", &padded(n)).expect_err("too long").to_string().contains("the limit is 131072"));
+        assert!(WholePolicy::parse("p", &padded(n)).expect_err("too long").to_string().contains("the limit is 131072"));
     }
 }
 
@@ -132,9 +133,9 @@ fn limits_are_kept_at_above_and_ten_times_above() {
 fn score_terms_at_above_and_ten_times_above_their_bounds() {
     use tidegate_matcher::market::{AFFINITY_MAX_MS, LEVEL_SCORE_MAX_MS, WEIGHT_MAX_MS};
     use tidegate_model::input::{Admin, Input};
-    use tidegate_model::policy::{Policy, Selection};
+    use tidegate_model::policy::Selection;
     use tidegate_model::{Seq, TenantId, Timestamp, limits::Limits};
-    type Set = fn(&mut Policy, i64);
+    type Set = fn(&mut WholePolicy, i64);
     let levels: Set = |p, v| {
         p.selection = Selection::BestSkilled;
         p.level_weight_ms = v;
@@ -145,12 +146,12 @@ fn score_terms_at_above_and_ten_times_above_their_bounds() {
         [(AFFINITY_MAX_MS, |p, v| p.affinity_ms = v), (WEIGHT_MAX_MS, |p, v| p.queues[0].weight_ms = v), (most_level, levels)];
     for (most, set) in terms {
         for (value, good) in [(most, true), (most + 1, false), (most * 2, false), (most * 10, false)] {
-            let mut policy = parse("p.toml", GOOD).expect("a good policy");
+            let mut policy = WholePolicy::parse("p.toml", GOOD).expect("a good policy");
             set(&mut policy, value);
-            assert_eq!(check(&policy).is_ok(), good, "{value}");
+            assert_eq!(policy.check().is_ok(), good, "{value}");
             // Without a guard: a panic in the commit would come through.
             let mut tenant = tidegate_core::Tenant::new(TenantId(1), Limits::SMALL, tidegate_core::Guard::none());
-            let plan = encode(&policy);
+            let plan = policy.encode(1);
             tenant.handle(Timestamp(1), Seq(1), Input::Admin(Admin::Policy { hash: [1; 32], plan: &plan }));
             assert_eq!(tenant.policy_hash().is_some(), good, "{value}");
         }
@@ -184,16 +185,16 @@ answer_percent = 90
 fn numbers_that_no_text_gives_are_refused_and_overflow_nothing() {
     let text = format!("{GOOD}[[queue.step]]\nname = \"a\"\n");
     for urgency in [i64::MAX, i64::MIN, 0] {
-        let mut policy = parse("p.toml", &text).expect("a good policy");
+        let mut policy = WholePolicy::parse("p.toml", &text).expect("a good policy");
         policy.queues[0].steps[0].urgency_q16 = urgency;
-        let fault = check(&policy).expect_err("out of bounds");
+        let fault = policy.check().expect_err("out of bounds");
         assert!(fault.to_string().contains("urgency"), "{fault}");
     }
 }
 
 #[test]
 fn the_desk_table_is_read_beside_the_rules_and_reaches_no_decision() {
-    let (policy, desk) = policy::parse_whole("shop.toml", WITH_DESK).expect("a good policy");
+    let (policy, desk) = parse_with_desk("shop.toml", WITH_DESK).expect("a good policy");
     assert_eq!((desk.warn.0, desk.breach.0, desk.auto_accept.as_slice()), (60_000, 120_000, ["phone".to_owned()].as_slice()));
     assert_eq!((desk.pause[0].zh.as_str(), desk.pause[1].zh.as_str()), ("午餐", "Break"), "zh repeats en");
     assert_eq!((desk.queues[0].en.as_str(), desk.queues[0].zh.as_str(), desk.queues[0].transfer), ("sales", "销售", false));
@@ -201,8 +202,8 @@ fn the_desk_table_is_read_beside_the_rules_and_reaches_no_decision() {
     assert_eq!((desk.queues[0].target.within.0, desk.queues[0].target.percent), (30_000, 90));
     // The compiled policy is the same with and without the table.
     let plain = WITH_DESK.split("[desk]").next().expect("a head");
-    let (other, defaults) = policy::parse_whole("shop.toml", plain).expect("a good policy");
-    assert_eq!(policy::encode(&policy), policy::encode(&other));
+    let (other, defaults) = parse_with_desk("shop.toml", plain).expect("a good policy");
+    assert_eq!(policy.encode(1), other.encode(1));
     assert_eq!((defaults.warn.0, defaults.breach.0), (100_000, 180_000));
 }
 
@@ -210,7 +211,7 @@ fn the_desk_table_is_read_beside_the_rules_and_reaches_no_decision() {
 fn faults_of_the_desk_table_name_line_field_and_remedy() {
     let check = |wrong: &str, right: &str, line: u32, field: &str, remedy: &str| {
         let text = WITH_DESK.replace(right, wrong);
-        let errors = policy::parse("shop.toml", &text).expect_err(wrong).0;
+        let errors = WholePolicy::parse("shop.toml", &text).expect_err(wrong).0;
         let error = &errors[0];
         assert_eq!((error.line, error.field.as_str()), (line, field), "{error}");
         assert!(error.remedy.contains(remedy), "{error}");
@@ -228,6 +229,6 @@ fn faults_of_the_desk_table_name_line_field_and_remedy() {
     for (entries, good) in [(15, true), (16, false), (150, false)] {
         let list: Vec<String> = (0..entries).map(|i| format!("{{ code = \"c{i}\", en = \"C\" }}")).collect();
         let text = WITH_DESK.replace("wrap_up = [{ code = \"sold\", en = \"Sold\" }]", &format!("wrap_up = [{}]", list.join(", ")));
-        assert_eq!(policy::parse("shop.toml", &text).is_ok(), good, "{entries} codes");
+        assert_eq!(WholePolicy::parse("shop.toml", &text).is_ok(), good, "{entries} codes");
     }
 }

@@ -55,6 +55,7 @@ fn version_6_refuses_it_and_a_level_weight_is_a_fault() {
     let mut floor = Floor::new(PLAIN, 0);
     floor.send(&Input::Admin(Admin::Version(6)));
     assert_eq!(floor.policy(&random(""), 2), Outcome::Refused(Refusal::Malformed));
-    let faults = policy::parse("p.toml", &format!("level_weight = \"5s\"\n{}", random(""))).expect_err("a fault").to_string();
+    let faults =
+        policy::WholePolicy::parse("p.toml", &format!("level_weight = \"5s\"\n{}", random(""))).expect_err("a fault").to_string();
     assert!(faults.starts_with("p.toml:1:16: level_weight: has no effect"), "{faults}");
 }

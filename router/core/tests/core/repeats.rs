@@ -5,7 +5,7 @@
 
 use crate::scenario::{Floor, PLAIN, WEB};
 use crate::support::{Run, apply, seed};
-use tidegate_core::rig::{Mischief, RigConfig};
+use tidegate_harness::audit::{Mischief, RigConfig};
 use tidegate_model::codec;
 use tidegate_model::input::{Inbound, InboundAct, Input, SeatAct, SeatInput};
 use tidegate_model::limits::Limits;

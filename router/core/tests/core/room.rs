@@ -4,7 +4,7 @@
 
 use crate::support::{Run, apply, guard, nightly, seed};
 use tidegate_core::Tenant;
-use tidegate_core::rig::RigConfig;
+use tidegate_harness::audit::RigConfig;
 use tidegate_model::limits::Limits;
 
 /// Tables that grow with an input's own work or the policy's shape, not with the load: a few kilobytes.

@@ -4,10 +4,10 @@ use crate::scenario::{Floor, PLAIN, WEB};
 use crate::support::{Run, apply, guard, nightly, replay, seed};
 use std::collections::{BTreeSet, VecDeque};
 use tidegate_core::explain::{Explanation, Found, Onlooker};
-use tidegate_core::rig::auditor::Auditor;
-use tidegate_core::rig::liveness::Liveness;
-use tidegate_core::rig::{OTHER_POLICY, POLICY, RigConfig};
 use tidegate_core::{SEM_VERSION, Tenant, policy};
+use tidegate_harness::audit::auditor::Auditor;
+use tidegate_harness::audit::liveness::Liveness;
+use tidegate_harness::audit::{OTHER_POLICY, POLICY, RigConfig};
 use tidegate_model::input::{Admin, ContactRequest, FirstOwner, InboundAct, Input, SeatAct};
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Outcome, Output, Progress, Refusal, Rescind};
@@ -203,7 +203,7 @@ fn bad_settings_are_refused_at_their_line() {
         ),
     ];
     for (keys, expected) in cases {
-        let faults = policy::parse("policy.toml", &format!("{PLAIN}{keys}")).expect_err(keys);
+        let faults = policy::WholePolicy::parse("policy.toml", &format!("{PLAIN}{keys}")).expect_err(keys);
         assert!(faults.to_string().contains(expected) && faults.0[0].line as usize == PLAIN.lines().count() + 1, "{faults}");
     }
 }
@@ -220,9 +220,11 @@ fn version_7_refuses_the_settings() {
 fn the_stored_form_stays_the_same() {
     let keys = "selection = 'round-robin'\noffer_to = 3\noverflow = 'x'\noverflow_wait_over = '5ms'\nfollow_up_within = '6ms'\n\
         step = [{ name = 'a', preferred_score = 7, relax = { '*' = 2 }, lasts = '1s' }, { name = 'b' }]\n[[queue]]\nname = 'x'";
-    let policy = policy::parse("policy.toml", &format!("{PLAIN}{keys}")).expect("valid");
+    let policy = policy::WholePolicy::parse("policy.toml", &format!("{PLAIN}{keys}")).expect("valid");
     let stored = "\0routing1:\x01\0\x04\x01\x03\x01\x05\x01\x06\x01\x01a\x01\x01*\x02\x01\x07\x01\0";
-    assert_eq!(policy.queues[0].replaces, [format!("{stored:\0<65}")]);
+    let entry = format!("\x01\x41{stored:\0<65}");
+    assert!(policy.encode(8).windows(entry.len()).any(|bytes| bytes == entry.as_bytes()), "the only entry of `replaces`");
+    assert_eq!(policy::WholePolicy::decode(&policy.encode(8)), Some(policy));
 }
 
 /// One of the rig's policies with every setting added.

@@ -95,8 +95,7 @@ impl Floor {
     }
 
     pub fn policy(&mut self, text: &str, mark: u8) -> Outcome {
-        let (parsed, _, peak_plans) = policy::parse_with_peak_plans("story.toml", text).expect("the story's policy");
-        let plan = policy::encode_with_peak_plans(&parsed, policy::Options::default(), &peak_plans);
+        let plan = policy::WholePolicy::parse("story.toml", text).expect("the story's policy").encode(1);
         self.send(&Input::Admin(Admin::Policy { hash: [mark; 32], plan: &plan }))
     }
 

@@ -1,10 +1,10 @@
-//! The whole policy in every format, and payloads and snapshots made of tagged sections.
+//! A policy in every format, and payloads and snapshots made of tagged sections.
 
 use crate::scenario::{Floor, PLAIN, WEB};
 use crate::support::guard;
 use std::path::Path;
-use tidegate_core::policy::{self, WholePolicy};
-use tidegate_core::{SEM_VERSION, Tenant, payload};
+use tidegate_core::policy::WholePolicy;
+use tidegate_core::{SEM_VERSION, Tenant};
 use tidegate_model::ReasonName;
 use tidegate_model::input::{Admin, InboundAct, Input};
 use tidegate_model::output::{Outcome, Refusal};
@@ -18,7 +18,7 @@ fn text() -> String {
     )
 }
 
-fn whole() -> WholePolicy {
+fn sample() -> WholePolicy {
     WholePolicy::parse("policy.toml", &text()).expect("a valid policy")
 }
 
@@ -37,7 +37,7 @@ fn snapshot(tenant: &Tenant) -> Vec<u8> {
 
 /// A tenant with one cancelled contact, one that is offered to two agents, and a corrected clock.
 fn busy(version: u32) -> Floor {
-    let (mut floor, _) = activate(version, &whole().encode(version));
+    let (mut floor, _) = activate(version, &sample().encode(version));
     let contact = floor.begin(1);
     floor.customer(WEB, 1, InboundAct::Task(Task::new(TaskAction::Cancel { contact, reason: ReasonName::NONE }, 0)));
     floor.begin(2);
@@ -46,25 +46,15 @@ fn busy(version: u32) -> Floor {
 }
 
 #[test]
-fn a_tenant_has_the_whole_policy_under_each_format_and_after_a_restore() {
-    for (version, formats) in [(8, [6, 9]), (SEM_VERSION, [7, 10])] {
+fn a_tenant_has_its_policy_under_each_format_and_after_a_restore() {
+    for (version, formats) in [(8, [6, 10]), (SEM_VERSION, [7, 10])] {
         let tenant = busy(version).tenant;
         let bytes = snapshot(&tenant);
-        assert_eq!([whole().encode(version)[0], bytes[0]], formats);
+        assert_eq!([sample().encode(version)[0], bytes[0]], formats);
         let restored = Tenant::restore(&bytes, guard()).expect("restored");
-        assert_eq!([tenant.whole_policy(), restored.whole_policy()], [Some(&whole()); 2], "version {version}");
+        assert_eq!([tenant.policy(), restored.policy()], [Some(&sample()); 2], "version {version}");
         assert_eq!(snapshot(&restored), bytes);
     }
-}
-
-#[test]
-fn released_functions_see_what_they_saw() {
-    let released = policy::parse_with_peak_plans("policy.toml", &text()).expect("a valid policy");
-    assert!(released.0.is_random() && policy::QueueRouting::of(&released.0.queues[0]).offer_to == Some(2));
-    assert_eq!(whole().encode(8), policy::encode_with_peak_plans(&released.0, released.1, &released.2));
-    assert_eq!(busy(SEM_VERSION).tenant.policy(), Some(&released.0));
-    assert_eq!(payload::read_policy_with_peak_plans(&whole().encode(SEM_VERSION)), Some(released));
-    assert!(!whole().base().is_random() && whole().base().queues[0].replaces == ["old"], "the base hides nothing");
 }
 
 #[test]
@@ -77,7 +67,7 @@ fn an_older_version_refuses_the_tagged_payload_as_its_release_does() {
 #[test]
 fn an_unknown_tag_or_a_cut_is_refused() {
     let with_unknown_tag = |bytes: &[u8]| [&bytes[..bytes.len() - 1], &[200, 0, 0, 0, 0, 0, 0, 0, 0, 255]].concat();
-    let (plan, state) = (whole().encode(SEM_VERSION), snapshot(&busy(SEM_VERSION).tenant));
+    let (plan, state) = (sample().encode(SEM_VERSION), snapshot(&busy(SEM_VERSION).tenant));
     assert_eq!(WholePolicy::decode(&with_unknown_tag(&plan)), None);
     assert!(Tenant::restore(&with_unknown_tag(&state), guard()).is_err());
     assert!((0..plan.len()).all(|end| WholePolicy::decode(&plan[..end]).is_none()));
@@ -87,7 +77,7 @@ fn an_unknown_tag_or_a_cut_is_refused() {
 #[test]
 fn a_cancelled_contact_is_counted_as_cancelled() {
     let tenant = Tenant::restore(&snapshot(&busy(SEM_VERSION).tenant), guard()).expect("restored");
-    let totals = tenant.exit_totals();
+    let totals = tenant.ledger().exits;
     assert_eq!((totals.get("cancelled"), totals.get("refused")), (1, 0));
     assert_eq!(totals.iter().map(|(_, count)| count).sum::<u64>(), tenant.ledger().exited());
 }
@@ -95,13 +85,16 @@ fn a_cancelled_contact_is_counted_as_cancelled() {
 #[test]
 fn golden_sections_are_read() {
     if let Some(directory) = std::env::var_os("TIDEGATE_GOLDEN_SECTIONS") {
-        std::fs::write(Path::new(&directory).join("policy.bin"), whole().encode(SEM_VERSION)).expect("written");
+        std::fs::write(Path::new(&directory).join("policy.bin"), sample().encode(SEM_VERSION)).expect("written");
         std::fs::write(Path::new(&directory).join("tenant.bin"), snapshot(&busy(SEM_VERSION).tenant)).expect("written");
     }
     let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/golden/sections-1");
     let read = |name| std::fs::read(golden.join(name)).expect("golden data");
-    assert_eq!(WholePolicy::decode(&read("policy.bin")), Some(whole()));
+    assert_eq!(WholePolicy::decode(&read("policy.bin")), Some(sample()));
+    assert_eq!(sample().encode(SEM_VERSION), read("policy.bin"));
+    let version = Tenant::restore(&read("tenant.bin"), guard()).expect("restored").version();
+    assert_eq!(snapshot(&busy(version).tenant), read("tenant.bin"));
     let tenant = Tenant::restore(&read("tenant.bin"), guard()).expect("restored");
-    assert_eq!((tenant.check(), tenant.whole_policy(), tenant.clock_offset_ms()), (Ok(()), Some(&whole()), -5_000));
-    assert_eq!((tenant.exit_totals().get("cancelled"), tenant.ledger().in_offer), (1, 1));
+    assert_eq!((tenant.check(), tenant.policy(), tenant.clock_offset_ms()), (Ok(()), Some(&sample()), -5_000));
+    assert_eq!((tenant.ledger().exits.get("cancelled"), tenant.ledger().in_offer), (1, 1));
 }

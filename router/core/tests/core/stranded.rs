@@ -144,8 +144,8 @@ fn an_exclusion_lasts_as_the_policy_says_while_a_colleague_could_serve() {
     let (mut by_default, contact) = declined_beside_a_busy_colleague(floor(7, PLAIN, &[(&[], 1), (&[], 1)]));
     is_offered_after(&mut by_default, 30_000, 1, contact);
 
-    let (parsed, options) = policy::parse_with_options("p.toml", &format!("exclude_for = \"2min\"\n{PLAIN}")).expect("a policy");
-    let plan = policy::encode_with_options(&parsed, options);
+    let parsed = policy::WholePolicy::parse("p.toml", &format!("exclude_for = \"2min\"\n{PLAIN}")).expect("a policy");
+    let plan = parsed.encode(1);
     let activate = Input::Admin(Admin::Policy { hash: [2; 32], plan: &plan });
     assert_eq!(floor(6, PLAIN, &[]).send(&activate), Outcome::Refused(Refusal::Malformed), "as the release before does");
     let mut configured = floor(7, PLAIN, &[(&[], 1), (&[], 1)]);
@@ -159,10 +159,10 @@ fn an_exclusion_lasts_as_the_policy_says_while_a_colleague_could_serve() {
 
 #[test]
 fn options_are_checked_and_defaults_keep_the_old_payload() {
-    let (parsed, options) = policy::parse_with_options("p.toml", PLAIN).expect("a policy");
-    assert_eq!(policy::encode_with_options(&parsed, options), policy::encode(&parsed));
+    let parsed = policy::WholePolicy::parse("p.toml", PLAIN).expect("a policy");
+    assert_eq!(parsed.encode(1)[0], 3);
     for wrong in ["soon", "25d", "-1s"] {
-        let faults = policy::parse("p.toml", &format!("exclude_for = \"{wrong}\"\n{PLAIN}")).expect_err(wrong).0;
+        let faults = policy::WholePolicy::parse("p.toml", &format!("exclude_for = \"{wrong}\"\n{PLAIN}")).expect_err(wrong).0;
         assert_eq!((faults[0].line, faults[0].field.as_str()), (1, "exclude_for"));
     }
 }
@@ -420,9 +420,9 @@ fn an_agent_who_is_back_from_an_announced_break_gets_long_contacts_again() {
 
 #[test]
 fn exclusions_lapse_alike_in_the_distributor() {
-    let (parsed, options) = policy::parse_with_options("p.toml", &format!("exclude_for = \"7s\"\n{PLAIN}")).expect("a policy");
-    let mut acd = Distributor::new(MarketLimits { tickets: 8, seats: 2, lanes: 2, classes: 2 }, parsed).expect("a policy");
-    acd.set_options(options);
+    let parsed = policy::WholePolicy::parse("p.toml", &format!("exclude_for = \"7s\"\n{PLAIN}")).expect("a policy");
+    let mut acd = Distributor::with_policy(MarketLimits { tickets: 8, seats: 2, lanes: 2, classes: 2 }, parsed, Timestamp(0))
+        .expect("a policy");
     let kind = acd.kind(QueueName::of("sales"), ClassName::NONE, 1, &[]).expect("a kind");
     let profile = AgentProfile { name: String::new(), skills: Vec::new(), units: 1, cost_ms: 0 };
     let [colleague, sender] = [2, 1].map(|id| acd.sign_in(SeatId(id), &profile));

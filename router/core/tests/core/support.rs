@@ -1,7 +1,7 @@
 //! Drives a tenant with the rig and keeps the log, so that a test can replay it any way it likes.
 
-use tidegate_core::rig::{Rig, RigConfig};
 use tidegate_core::{Guard, Tenant};
+use tidegate_harness::audit::{Rig, RigConfig};
 use tidegate_model::codec;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::Output;

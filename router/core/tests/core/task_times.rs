@@ -3,8 +3,8 @@
 use crate::scenario::{Floor, WEB};
 use crate::support::{Run, apply, guard, nightly, replay};
 use tidegate_core::Tenant;
-use tidegate_core::rig::{OTHER_POLICY, POLICY, RigConfig};
 use tidegate_core::tenant::ContactState;
+use tidegate_harness::audit::{OTHER_POLICY, POLICY, RigConfig};
 use tidegate_model::input::{Admin, ContactRequest, FirstOwner, Inbound, InboundAct, Input, SeatAct, SeatInput, TransferTo};
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{HandOver, LimitKind, Outcome, Output, Progress, Refusal, RequeueReason, SeatNotice};

@@ -2,13 +2,14 @@
 
 use crate::scenario::{Floor, WEB};
 use crate::support::{Run, apply, guard, nightly, replay};
-use tidegate_core::rig::{OTHER_POLICY, POLICY, RigConfig};
 use tidegate_core::{ContactView, Tenant, policy};
+use tidegate_harness::audit::{OTHER_POLICY, POLICY, RigConfig};
 use tidegate_model::input::{Admin, ContactRequest, Inbound, InboundAct, Input, SeatAct};
+use tidegate_model::internal::since;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::record::Exit;
-use tidegate_model::task::{Skills, TASKS_SINCE, Task, TaskAction};
+use tidegate_model::task::{Skills, Task, TaskAction};
 use tidegate_model::{
     ClassName, ContactId, ConversationId, EventId, Level, QueueName, ReasonName, SeatId, SkillName, TenantId, codec,
 };
@@ -40,7 +41,7 @@ fn view(floor: &Floor, conversation: u128) -> ContactView {
 
 #[test]
 fn a_moved_contact_keeps_its_place_and_a_full_queue_refuses_it() {
-    let mut floor = centre(1, TASKS_SINCE);
+    let mut floor = centre(1, since::TASKS);
     floor.seat(1, SeatAct::Pause { reason: ReasonName::NONE });
     let first = floor.begin(1);
     floor.begin_with(2, ContactRequest { queue: SUPPORT, ..ContactRequest::default() });
@@ -53,7 +54,7 @@ fn a_moved_contact_keeps_its_place_and_a_full_queue_refuses_it() {
 
 #[test]
 fn a_new_class_keeps_the_step_and_its_clock() {
-    let mut floor = centre(0, TASKS_SINCE);
+    let mut floor = centre(0, since::TASKS);
     let contact = floor.begin(1);
     floor.pass(15_000);
     update(&mut floor, contact, None, Some(GOLD));
@@ -65,7 +66,7 @@ fn a_new_class_keeps_the_step_and_its_clock() {
 
 #[test]
 fn an_update_keeps_exclusions_and_reservations() {
-    let mut floor = centre(2, TASKS_SINCE);
+    let mut floor = centre(2, since::TASKS);
     floor.begin(1);
     floor.accept(1);
     let declined = floor.begin(2);
@@ -81,7 +82,7 @@ fn an_update_keeps_exclusions_and_reservations() {
 
 #[test]
 fn a_cancellation_frees_the_agent_and_names_its_contact() {
-    let mut floor = centre(1, TASKS_SINCE);
+    let mut floor = centre(1, since::TASKS);
     let (first, second, reason) = (floor.begin(1), floor.begin(2), ReasonName::of("withdrawn"));
     let cancel = |contact| InboundAct::Task(Task::new(TaskAction::Cancel { contact, reason }, 0));
     update(&mut floor, first, Some(QueueName::NONE), Some(ClassName::NONE));
@@ -116,7 +117,7 @@ fn changes_amid_random_traffic_keep_the_invariants_and_survive_a_restore() {
     };
     for seed in 0..nightly(8, 400) {
         let mut run = Run::new(RigConfig { seats: 6, ..RigConfig::small(seed as u64) }, Limits::SMALL);
-        send(&mut run, &Input::Admin(Admin::Version(TASKS_SINCE)));
+        send(&mut run, &Input::Admin(Admin::Version(since::TASKS)));
         for turn in 0..600 {
             if turn % 200 == 0 {
                 let policy = run.rig.policy_entry([POLICY, OTHER_POLICY][(seed + turn / 200) % 2], turn as u8);
@@ -159,7 +160,7 @@ fn a_wrong_rule_is_named_with_its_line() {
         ("when = { amount = { over = '5' } }", "a number after over"),
         ("when = { kind = [] }", "\"kind\" is not valid"),
     ] {
-        let fault = policy::parse("p.toml", &format!("{TEXT}[[route]]\n{rule}")).expect_err(rule).to_string();
+        let fault = policy::WholePolicy::parse("p.toml", &format!("{TEXT}[[route]]\n{rule}")).expect_err(rule).to_string();
         assert!(fault.starts_with("p.toml:8:") && fault.contains(says), "{fault}");
     }
 }

@@ -175,7 +175,7 @@ fn a_golden_snapshot_knows_which_ticket_has_the_last_word() {
     let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/golden/tickets-1/tenant.bin");
     let (mut floor, ticket, _) = chat_ticket();
     floor.tenant = Tenant::restore(&std::fs::read(golden).expect("golden data"), crate::support::guard()).expect("restored");
-    assert_eq!(floor.tenant.whole_policy().map(WholePolicy::required_version), Some(11));
+    assert_eq!(floor.tenant.policy().map(WholePolicy::required_version), Some(11));
     floor.write(1);
     assert_eq!(items_in(&floor, ticket), [Item::FromCustomer]);
 }

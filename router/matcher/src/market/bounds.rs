@@ -7,7 +7,7 @@
 //! lanes of an old policy drain under a new one: the limits hold one by one, not for a combination. Nothing in the market
 //! saturates or wraps; whoever skips these checks meets an assertion, never a wrong decision.
 
-use super::scoring::Scoring;
+use super::Rule;
 use tidegate_model::policy::{SLOPE_MAX_Q16, Selection};
 
 /// The term of the overdue tier: above every normal score.
@@ -67,7 +67,7 @@ pub enum BoundsError {
     Requires(usize),
 }
 
-impl Scoring {
+impl Rule {
     /// Proves that every score under these terms, in a queue of this weight, for a class of this slope and for a step of `requires`
     /// skills, is exact and below the overdue tier, whatever seat (of a cost that [`check_cost`] admits) takes the contact.
     ///
@@ -111,7 +111,7 @@ impl Scoring {
     }
 }
 
-/// Proves that the cost of a seat is one that [`check_bounds`](super::check_bounds) reckons with.
+/// Proves that the cost of a seat is one that [`Rule::check_bounds`] reckons with.
 ///
 /// # Errors
 /// [`BoundsError::Cost`].
@@ -123,7 +123,7 @@ pub fn check_cost(cost_ms: i64) -> Result<(), BoundsError> {
 /// not rest on that; nor on how many skills the lanes of this moment require.
 pub const fn level_units_max(selection: Selection) -> i64 {
     match selection {
-        Selection::LongestIdle | Selection::RoundRobin => 0,
+        Selection::LongestIdle | Selection::RoundRobin | Selection::Random => 0,
         Selection::BestSkilled | Selection::LeastSkilled => REQUIRES_MAX as i64 * u8::MAX as i64,
         Selection::LeastLoaded => u16::MAX as i64,
     }

@@ -13,7 +13,7 @@ use super::seats::Seat;
 use super::tickets::{Stands, Ticket};
 use super::{
     Audience, Clause, Exclusions, LaneId, LaneSpec, Market, MarketLimits, Need, Preference, Rule, SeatSlot, Skill, TicketSlot,
-    TicketSpec, Tier, check_cost, check_rule,
+    TicketSpec, Tier, check_cost,
 };
 use crate::market::lanes::lane_is_sound;
 use alloc::collections::BTreeSet;
@@ -29,6 +29,8 @@ const FORMAT_ROUTING: u64 = 3;
 const FORMAT_ONE_CLAUSE: u64 = 1;
 /// "None" for handles.
 const NONE: u64 = u64::MAX;
+/// Every format stores [`Selection::Random`] as the longest idle seat with this level weight, which no rule can have.
+const RANDOM_MARK: i64 = i64::MIN;
 
 /// Why bytes are no market.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
@@ -65,6 +67,23 @@ impl Sink for Vec<u8> {
     }
 }
 
+/// The stored selection and level weight of a rule.
+const fn choice_words(rule: &Rule) -> [u64; 2] {
+    if rule.is_random() {
+        [Selection::LongestIdle as u64, RANDOM_MARK as u64]
+    } else {
+        [rule.selection as u64, rule.level_weight_ms as u64]
+    }
+}
+
+/// The rule that was stored with these values.
+const fn read_rule(stored: Rule) -> Rule {
+    match (stored.selection, stored.level_weight_ms) {
+        (Selection::LongestIdle, RANDOM_MARK) => Rule { selection: Selection::Random, level_weight_ms: 0, ..stored },
+        _ => stored,
+    }
+}
+
 impl Market {
     /// Appends the whole state to `out`. O(size).
     pub fn encode(&self, out: &mut Vec<u8>) {
@@ -78,14 +97,13 @@ impl Market {
 
     fn write(&self, out: &mut impl Sink) {
         let l = &self.limits;
-        let r = &self.released_rule;
+        let r = &self.rule;
+        let [selection, level_weight] = choice_words(r);
         let format = if self.audiences.is_empty() && self.queue_rules.by_queue.is_empty() { FORMAT } else { FORMAT_ROUTING };
         for word in [format, u64::from(l.tickets), u64::from(l.seats), u64::from(l.lanes), u64::from(l.classes)] {
             out.word(word);
         }
-        for word in
-            [r.selection as u64, r.idle_slope_q16 as u64, r.level_weight_ms as u64, r.affinity_ms as u64, r.share_weight_ms as u64]
-        {
+        for word in [selection, r.idle_slope_q16 as u64, level_weight, r.affinity_ms as u64, r.share_weight_ms as u64] {
             out.word(word);
         }
         out.word(self.clock.0);
@@ -158,8 +176,8 @@ impl Market {
 
     fn write_routing(&self, out: &mut impl Sink) {
         let score = |score: Option<u8>| score.map_or(NONE, u64::from);
-        let rules = self.queue_rules.by_queue.iter().map(|(queue, own)| (queue, Rule::from(*own)));
-        write_rows(out, rules.map(|(queue, rule)| [queue.0, rule.selection as u64, rule.level_weight_ms as u64]));
+        let rules = self.queue_rules.by_queue.iter().map(|(queue, own)| (queue, choice_words(own)));
+        write_rows(out, rules.map(|(queue, [selection, level_weight])| [queue.0, selection, level_weight]));
         write_rows(out, self.queue_rules.places.iter().map(|(seat, places)| [u64::from(*seat), places.0 as u64, places.1 as u64]));
         out.word(self.audiences.len() as u64);
         for (ticket, audience) in &self.audiences {
@@ -173,10 +191,10 @@ impl Market {
 
     fn read_routing(&mut self, r: &mut Reader<'_>) -> Result<(), DecodeError> {
         for _ in 0..r.count(3)? {
-            let (queue, selection, level_weight_ms) = (QueueName(r.word()?), r.selection()?, r.word()? as i64);
-            let rule = Rule { selection, level_weight_ms, ..self.released_rule };
-            r.check(check_rule(&rule).is_ok())?;
-            self.queue_rules.by_queue.insert(queue, rule.into());
+            let queue = QueueName(r.word()?);
+            let rule = read_rule(Rule { selection: r.selection()?, level_weight_ms: r.word()? as i64, ..self.rule });
+            r.check(rule.check().is_ok())?;
+            self.queue_rules.by_queue.insert(queue, rule);
         }
         self.settle_second_order();
         for _ in 0..r.count(3)? {
@@ -208,14 +226,13 @@ impl Market {
         }
         let limits = MarketLimits { tickets: r.u32()?, seats: r.u32()?, lanes: r.u32()?, classes: r.u32()? };
         let mut market = Self::new(limits);
-        market.released_rule = Rule {
+        market.rule = read_rule(Rule {
             selection: r.selection()?,
             idle_slope_q16: r.word()? as i64,
             level_weight_ms: r.word()? as i64,
             affinity_ms: r.word()? as i64,
             share_weight_ms: if format == FORMAT_ONE_CLAUSE { 0 } else { r.word()? as i64 },
-        };
-        market.rule = market.released_rule.into();
+        });
         r.check(market.rule.check().is_ok())?;
         market.clock = Timestamp(r.word()?);
         market.next_place = r.word()?;

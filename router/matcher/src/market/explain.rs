@@ -263,7 +263,7 @@ impl Market {
         let wins = |terms: Terms, rank: (i64, u64)| Candidate { terms, rank, ..other }.order() < winner.order();
         let normal = other.terms.overdue == 0;
         // Opened now, it would stand behind all who are idle.
-        let rank_if_opened = if self.rule.is_random { other.rank } else { (i64::MAX, 0) };
+        let rank_if_opened = if self.rule.is_random() { other.rank } else { (i64::MAX, 0) };
         let mut changes = Vec::new();
         match self.bars(winner.ticket, s)[..] {
             [] if other.order() > winner.order() => {
@@ -321,7 +321,7 @@ impl Market {
         // Past whoever won by place alone.
         let ahead = if other.rank < winner.rank { 0 } else { since(other.seat) - since(winner.seat) + 1 };
         // No idle time changes a draw.
-        let ahead = if self.rule.is_random && other.rank >= winner.rank { i64::MAX } else { ahead };
+        let ahead = if self.rule.is_random() && other.rank >= winner.rank { i64::MAX } else { ahead };
         let by = match (slope, short) {
             (0, 0) => ahead,
             (0, _) => return None,

@@ -29,7 +29,6 @@ mod pick;
 mod queue_rules;
 mod random;
 mod ranks;
-pub(crate) mod scoring;
 mod seats;
 mod select;
 mod set;
@@ -38,7 +37,6 @@ mod types;
 mod views;
 mod walk;
 
-pub use crate::compat::{check_bounds, check_rule};
 pub use audience::{Audience, Route};
 pub use bounds::{
     AFFINITY_MAX_MS, BoundsError, COST_MAX_MS, LEVEL_SCORE_MAX_MS, OVERDUE, PREFERENCES_MAX, PREFERENCES_MAX_MS, REQUIRES_MAX,
@@ -81,9 +79,7 @@ const TIME_MAX_MS: u64 = 1 << 60;
 #[derive(Clone, Debug)]
 pub struct Market {
     limits: MarketLimits,
-    rule: scoring::Scoring,
-    /// The same, for [`Self::rule`] to lend.
-    pub(crate) released_rule: Rule,
+    rule: Rule,
     /// Latest moment seen: idle times never run against places.
     clock: Timestamp,
     /// The next idle place; 0 is "never had one".
@@ -158,8 +154,7 @@ impl Market {
     pub fn new(limits: MarketLimits) -> Self {
         let mut market = Self {
             limits: MarketLimits { lanes: limits.lanes.min(u32::from(u16::MAX)), ..limits },
-            rule: scoring::Scoring::default(),
-            released_rule: Rule::default(),
+            rule: Rule::default(),
             clock: Timestamp(0),
             next_place: 1,
             seats: Vec::new(),

@@ -482,12 +482,14 @@ mod tests {
         market.seat_take(last, 1, Timestamp(2));
         market.seat_give(last, 1, Place::Kept);
         seats.iter().filter(|seat| **seat != last).for_each(|seat| market.seat_shut(*seat));
-        assert_eq!(market.class_idle(market.seat_class(last)), 1);
+        let class = market.seat_class(last).0 as usize;
+        let idle = |market: &Market| market.classes[class].buckets.iter().map(|bucket| bucket.line.len()).sum::<u32>();
+        assert_eq!(idle(&market), 1);
         market.seat_shut(last);
         for seat in [last, seats[0], seats[1]] {
             market.seat_open(seat, Timestamp(3));
         }
         market.seat_shut(last);
-        assert_eq!(market.class_idle(market.seat_class(last)), 2);
+        assert_eq!(idle(&market), 2);
     }
 }

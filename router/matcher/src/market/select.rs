@@ -213,7 +213,7 @@ impl Market {
     /// What `read` keeps of that answer. The compiler can then leave out the terms and the runner-up where it keeps neither.
     #[inline(always)]
     pub(super) fn read_in_lane<T>(&self, t: TicketSlot, now: Timestamp, read: impl Fn(Selected) -> T) -> T {
-        if self.rule.is_random {
+        if self.rule.is_random() {
             return read(self.select_at_random(t, now));
         }
         let ticket = &self.tickets[t.0 as usize];
@@ -240,7 +240,7 @@ impl Market {
     /// Idle terms fall as places rise. Where nothing else differs between seats, the place is the order, and the score of a bid
     /// only stands for it.
     pub(super) fn is_by_place(&self, lane: usize) -> bool {
-        let in_order = matches!(self.rule.selection, Selection::LongestIdle | Selection::RoundRobin);
+        let in_order = matches!(self.rule.selection, Selection::LongestIdle | Selection::RoundRobin | Selection::Random);
         let alike = in_order && self.costs.len() == 1 && !self.lane_heads[lane].prefers;
         self.lane_heads[lane].seat_mask() == 0 || alike
     }

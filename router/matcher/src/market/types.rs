@@ -52,7 +52,7 @@ pub struct Skill {
 }
 
 /// The score's settings, set as a whole from the active policy.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Rule {
     /// Which seat an arriving contact gets.
     pub selection: Selection,
@@ -66,9 +66,16 @@ pub struct Rule {
     pub share_weight_ms: i64,
 }
 
-impl Default for Rule {
-    fn default() -> Self {
-        Self { selection: Selection::LongestIdle, idle_slope_q16: 0, level_weight_ms: 0, affinity_ms: 0, share_weight_ms: 0 }
+impl Rule {
+    /// Whether seats of equal score are chosen at random instead of by their place in line.
+    #[inline]
+    pub(super) const fn is_random(&self) -> bool {
+        matches!(self.selection, Selection::Random)
+    }
+
+    /// The same terms with the choice of a seat that `other` makes.
+    pub(super) const fn choosing_as(self, other: &Self) -> Self {
+        Self { selection: other.selection, level_weight_ms: other.level_weight_ms, ..self }
     }
 }
 

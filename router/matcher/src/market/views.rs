@@ -5,7 +5,7 @@ use super::tickets::Stands;
 use super::{ClassId, LaneId, LaneSpec, Market, SeatSlot, Skill, TicketSlot};
 use crate::primitive::{prefetch_read, prefetch_slice, prefetch_whole};
 use alloc::vec::Vec;
-use tidegate_model::{Millis, SeatId, SkillName, Timestamp};
+use tidegate_model::{SeatId, SkillName, Timestamp};
 
 impl Market {
     /// What the lane asks for.
@@ -22,11 +22,6 @@ impl Market {
     pub fn lane_waiting(&self, lane: LaneId) -> u32 {
         let lane = &self.lanes[usize::from(lane.0)];
         lane.line.len() + lane.exceptions.len() as u32
-    }
-
-    /// Tickets that belong to the lane: standing, held, reserved.
-    pub fn lane_population(&self, lane: LaneId) -> u32 {
-        self.lanes[usize::from(lane.0)].population
     }
 
     /// True arrival of the ticket at the head of the lane's line (exceptions apart).
@@ -91,11 +86,6 @@ impl Market {
         self.live_ticket(t).arrived
     }
 
-    /// Head start of a ticket.
-    pub fn ticket_head_start(&self, t: TicketSlot) -> Millis {
-        self.live_ticket(t).head_start
-    }
-
     /// The seat that a ticket is reserved for, unless that seat has signed out.
     pub fn ticket_reserved(&self, t: TicketSlot) -> Option<SeatSlot> {
         self.reserved_seat(self.live_ticket(t))
@@ -104,12 +94,6 @@ impl Market {
     /// Whether the ticket is held.
     pub fn ticket_is_held(&self, t: TicketSlot) -> bool {
         self.live_ticket(t).stands == Stands::Held
-    }
-
-    /// How many seats the ticket excludes.
-    pub fn ticket_exclusion_count(&self, t: TicketSlot) -> u32 {
-        self.live_ticket(t);
-        self.exclusions_of(t.0).count() as u32
     }
 
     /// Units that a contact could take of the seat.
@@ -158,21 +142,6 @@ impl Market {
         self.classes.len() as u32
     }
 
-    /// Signed-in seats of a class, open or shut.
-    pub fn class_seats(&self, class: ClassId) -> u32 {
-        self.classes[class.0 as usize].seats
-    }
-
-    /// Seats of a class that are open and have a free unit.
-    pub fn class_idle(&self, class: ClassId) -> u32 {
-        self.classes[class.0 as usize].buckets.iter().map(|b| b.line.len()).sum()
-    }
-
-    /// Asks for the cache lines that an operation on the ticket will touch first.
-    pub fn prefetch_ticket(&self, t: TicketSlot) {
-        prefetch_slice(&self.tickets, t.0 as usize);
-    }
-
     /// Asks for the record of a seat: first of three hints, some twelve events before the seat is freed.
     pub fn prefetch_seat(&self, s: SeatSlot) {
         prefetch_slice(&self.seats, s.0 as usize);
@@ -199,10 +168,5 @@ impl Market {
         {
             (0..list.len()).step_by(32).for_each(|at| prefetch_slice(list, at));
         }
-    }
-
-    /// Whether a seat of this id stands in the slot: for callers that keep slots.
-    pub fn seat_is(&self, slot: SeatSlot, seat: SeatId) -> bool {
-        self.seat_id(slot) == Some(seat)
     }
 }

@@ -30,12 +30,6 @@ pub enum Plant {
     DoorbellNoRecheck,
     /// Doorbell: the ringer looks at the bell without a fence after its own publication.
     DoorbellNoFence,
-    /// Front: the combiner leaves without looking again after it has let go.
-    FrontNoRecheck,
-    /// Front: the right to combine is let go without release.
-    FrontReleaseRelaxed,
-    /// Front: a combiner that has worked its bound leaves although nobody was asked to go on.
-    FrontNoHeir,
     /// Reply slots: an answer is published without release.
     ReplyPublishRelaxed,
     /// Reply slots: an answerer does not check the generation.

@@ -43,7 +43,7 @@ pub fn ring<T: Send>(capacity: usize) -> (Producer<T>, Consumer<T>) {
 
 /// The consumer's own state. Holding it shows that the caller is the one consumer.
 #[derive(Debug, Default)]
-pub(crate) struct Cursor {
+struct Cursor {
     /// The end was seen: it stays seen, whatever refused pushes do to the count.
     done: bool,
 }
@@ -65,9 +65,9 @@ struct Slot<T> {
     value: UnsafeCell<MaybeUninit<T>>,
 }
 
-pub(crate) struct Shared<T> {
+struct Shared<T> {
     entry: CachePadded<Entry>,
-    /// The slots that the consumer has collected, oldest first. Only it writes this; others read it as a hint (`has_next`).
+    /// The slots that the consumer has collected, oldest first. Only it uses this.
     oldest: CachePadded<AtomicU32>,
     /// Rung after each publication; the consumer is its owner.
     bell: CachePadded<Doorbell>,
@@ -86,7 +86,7 @@ unsafe impl<T: Send> Send for Shared<T> {}
 unsafe impl<T: Send> Sync for Shared<T> {}
 
 impl<T> Shared<T> {
-    pub(crate) fn new(capacity: usize) -> Self {
+    fn new(capacity: usize) -> Self {
         let slots = slots_for(capacity);
         Self {
             entry: CachePadded::new(Entry { count: AtomicU64::new(0), tail: AtomicU64::new(0), newest: AtomicU32::new(END) }),
@@ -140,7 +140,7 @@ impl<T> Shared<T> {
         Some(value)
     }
 
-    pub(crate) fn push(&self, value: T) -> Result<(), PushError<T>> {
+    fn push(&self, value: T) -> Result<(), PushError<T>> {
         let seen = self.entry.count.fetch_add(1, Ordering::AcqRel);
         if seen & CLOSED != 0 || seen >= self.capacity {
             return Err(self.refuse(seen, value));
@@ -172,54 +172,38 @@ impl<T> Shared<T> {
         if seen & CLOSED != 0 { PushError::Closed(value) } else { PushError::Full(value) }
     }
 
-    pub(crate) fn close(&self) {
+    fn close(&self) {
         if self.entry.count.fetch_or(CLOSED, Ordering::AcqRel) & CLOSED == 0 {
             self.bell.ring();
         }
     }
 
-    pub(crate) fn is_closed(&self) -> bool {
+    fn is_closed(&self) -> bool {
         self.entry.count.load(Ordering::Acquire) & CLOSED != 0
     }
 
-    pub(crate) fn len(&self) -> usize {
+    fn len(&self) -> usize {
         (self.entry.count.load(Ordering::Relaxed) & !CLOSED).min(self.capacity) as usize
     }
 
-    pub(crate) fn capacity(&self) -> usize {
+    fn capacity(&self) -> usize {
         self.capacity as usize
     }
 
-    /// True when a published value stands at the head. For others than the consumer: may be stale.
-    pub(crate) fn has_next(&self) -> bool {
-        self.oldest.load(Ordering::Relaxed) != END || self.entry.newest.load(Ordering::Acquire) != END
-    }
-
     /// Consumer only: takes the value at its head without giving the room free.
-    pub(crate) fn take(&self, _: &mut Cursor) -> Option<T> {
+    fn take(&self, _: &mut Cursor) -> Option<T> {
         self.take_oldest()
     }
 
-    /// Consumer only: looks at the value at its head without taking it.
-    pub(crate) fn peek<R>(&self, _: &Cursor, look: impl FnOnce(&T) -> R) -> Option<R> {
-        // SAFETY: published and not taken; only the consumer takes, and it is here.
-        Some(self.oldest()?.value.with(|cell| look(unsafe { (*cell).assume_init_ref() })))
-    }
-
     /// Consumer only: gives the room of `taken` values free.
-    pub(crate) fn release(&self, taken: u64) {
+    fn release(&self, taken: u64) {
         self.entry.count.fetch_sub(taken, Ordering::Release);
     }
 
     /// Consumer only: closed, and every accepted value taken.
-    pub(crate) fn is_done(&self, cursor: &mut Cursor) -> bool {
+    fn is_done(&self, cursor: &mut Cursor) -> bool {
         cursor.done = cursor.done || self.entry.count.load(Ordering::Acquire) == CLOSED;
         cursor.done
-    }
-
-    /// Consumer only: sleeps until `look` finds something; every publication and the end wake it.
-    pub(crate) fn sleep<R>(&self, look: impl FnMut() -> Option<R>) -> R {
-        self.bell.wait(SPINS, look)
     }
 
     fn try_pop(&self, cursor: &mut Cursor) -> Pop<T> {

@@ -198,7 +198,7 @@ impl Oracle {
                 match_units = match_units.max(named.map(|have| i128::from(have.level.0)).sum());
             }
             let factor = match self.rule.selection {
-                Selection::LongestIdle | Selection::RoundRobin => 0,
+                Selection::LongestIdle | Selection::RoundRobin | Selection::Random => 0,
                 Selection::BestSkilled => match_units,
                 Selection::LeastSkilled => -match_units,
                 Selection::LeastLoaded => i128::from(seat.free()),

@@ -110,7 +110,7 @@ impl Floor {
             let profile = AccountProfile::new("inbox", Delivery::View);
             floor.handle(Input::Admin(Admin::Account { account, profile: &payload::account(&profile) }));
         }
-        let plan = policy::encode(&policy::parse("stories.toml", POLICY).expect("the stories' policy"));
+        let plan = policy::WholePolicy::parse("stories.toml", POLICY).expect("the stories' policy").encode(1);
         floor.handle(Input::Admin(Admin::Policy { hash: [1; 32], plan: &plan }));
         floor.handle(Input::Admin(Admin::Version(tidegate_core::SEM_VERSION)));
         for (name, skills) in AGENTS {

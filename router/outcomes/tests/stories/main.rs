@@ -157,7 +157,7 @@ fn the_stories_show_every_row_and_every_exit() {
         assert!(STORIES.matches(&format!("\n= {needed}")).count() >= 5, "{needed}");
     }
     // A fault of ours needs a planted panic, which the core's own tests have.
-    for slug in tidegate_core::ledger::exit_slugs().into_iter().filter(|slug| *slug != "failed") {
+    for slug in tidegate_core::ledger::ExitTotals::default().reported().map(|(slug, _)| slug).filter(|slug| *slug != "failed") {
         assert!(STORIES.contains(&format!("{slug} 1")), "no story ends by {slug}");
     }
 }

@@ -80,7 +80,7 @@ impl fmt::Display for FileFaults {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(untagged)]
 pub(super) enum Number {
-    Whole(i64),
+    Integer(i64),
     Decimal(f64),
     Text(String),
 }
@@ -89,7 +89,7 @@ impl Number {
     /// The decimal text: Display of f64 is the shortest that reads back, the same on every machine.
     fn text(&self) -> String {
         match self {
-            Self::Whole(n) => n.to_string(),
+            Self::Integer(n) => n.to_string(),
             Self::Decimal(n) => n.to_string(),
             Self::Text(t) => t.clone(),
         }

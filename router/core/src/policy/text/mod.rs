@@ -1,4 +1,4 @@
-//! The policy file: TOML to [`Policy`], with file, line, field, what was expected and the nearest valid name in each error.
+//! The policy file: TOML to [`WholePolicy`], with file, line, field, what was expected and the nearest valid name in each error.
 //!
 //! ```toml
 //! name = "shop"
@@ -42,7 +42,7 @@ use super::WholePolicy;
 use super::check::{PolicyFault, SPAN_MAX};
 use super::desk::{self, RawDesk};
 use super::nearest::nearest;
-use super::{Options, PeakPlan};
+use super::{DEFAULT_EXCLUDE_FOR, DEFAULT_LEVEL_WEIGHT};
 use crate::policy::spanned::Spanned;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -50,7 +50,7 @@ use faults::Number;
 use queue::{Names, RawQueue, known};
 use serde::Deserialize;
 use tidegate_model::Millis;
-use tidegate_model::policy::{Class, Desk, ONE_Q16, Order, Policy, Refusal, Selection, TagRule};
+use tidegate_model::policy::{Class, Desk, ONE_Q16, Order, Refusal, Selection, TagRule};
 
 /// Longest policy text, in bytes.
 pub const POLICY_TEXT_BYTES_MAX: usize = 128 * 1024;
@@ -222,11 +222,7 @@ pub fn parse_with_desk(file: &str, text: &str) -> Result<(WholePolicy, Desk), Fi
     let mut raw = raw;
     let queue_names: Vec<String> = raw.queue.iter().map(|queue| queue.name.get_ref().clone()).collect();
     let desk = desk::build(core::mem::take(&mut raw.desk), &queue_names, &mut faults);
-    let options = options(&raw, &mut faults);
-    let queues: Declared<'_> = queue_names.iter().map(String::as_str).collect();
-    let plans: Vec<PeakPlan> = raw.peak_plan.iter().map(|plan| peak::build(plan, &queues, &mut faults)).collect();
-    let agent_levels = raw.agent_levels.as_ref().map(|levels| levels::build(levels, &mut faults)).unwrap_or_default();
-    let policy = WholePolicy { options, peak_plans: plans, agent_levels, ..build(&raw, &mut faults) };
+    let policy = build(&raw, &mut faults);
     let checked = if faults.found.is_empty() { policy.check() } else { Ok(()) };
     if let Err(PolicyFault { field, problem }) = checked {
         let offset = super::place::offset_of(text, &field);
@@ -251,13 +247,13 @@ fn unknown_field_remedy(message: &str) -> String {
     nearest(wrong, quoted).map(|name| alloc::format!("did you mean \"{name}\"?")).unwrap_or_default()
 }
 
-fn options(raw: &RawPolicy, faults: &mut Faults<'_>) -> Options {
-    let exclude_for = faults.span("exclude_for", raw.exclude_for.as_ref(), Options::default().exclude_for);
+fn exclude_for(raw: &RawPolicy, faults: &mut Faults<'_>) -> Millis {
+    let exclude_for = faults.span("exclude_for", raw.exclude_for.as_ref(), DEFAULT_EXCLUDE_FOR);
     if let Some(written) = raw.exclude_for.as_ref().filter(|_| exclude_for > SPAN_MAX) {
         let problem = alloc::format!("expected 0 ms to {} ms, found {} ms", SPAN_MAX.0, exclude_for.0);
         faults.add(written.span().start, "exclude_for", problem, String::new());
     }
-    Options { exclude_for, deadlines_in_opening_hours: raw.deadlines_in_opening_hours }
+    exclude_for
 }
 
 const SELECTIONS: [(&str, Selection); 6] = [
@@ -266,7 +262,7 @@ const SELECTIONS: [(&str, Selection); 6] = [
     ("least-skilled", Selection::LeastSkilled),
     ("least-loaded", Selection::LeastLoaded),
     ("round-robin", Selection::RoundRobin),
-    ("random", Selection::LongestIdle),
+    ("random", Selection::Random),
 ];
 
 fn build(raw: &RawPolicy, faults: &mut Faults<'_>) -> WholePolicy {
@@ -287,12 +283,12 @@ fn build(raw: &RawPolicy, faults: &mut Faults<'_>) -> WholePolicy {
         queue: known("tag.queue", t.queue.as_ref(), &names.queues, faults),
         class: known("tag.class", t.class.as_ref(), &class_names, faults),
     };
-    let base = Policy {
+    WholePolicy {
         selection: faults.one_of("selection", raw.selection.as_ref(), &SELECTIONS, Selection::LongestIdle),
         order: faults.one_of("order", raw.order.as_ref(), &[("wait", Order::Wait), ("promise", Order::Promise)], Order::Wait),
         share_weight_ms: faults.span("share_weight", raw.share_weight.as_ref(), Millis(0)).0 as i64,
         idle_slope_q16: faults.slope("idle_slope", raw.idle_slope.as_ref(), 0),
-        level_weight_ms: faults.span("level_weight", raw.level_weight.as_ref(), super::routing::DEFAULT_LEVEL_WEIGHT).0 as i64,
+        level_weight_ms: faults.span("level_weight", raw.level_weight.as_ref(), DEFAULT_LEVEL_WEIGHT).0 as i64,
         affinity_ms: faults.span("affinity", raw.affinity.as_ref(), Millis(0)).0 as i64,
         preferred_for: faults.span("preferred_for", raw.preferred_for.as_ref(), Millis(30_000)),
         last_seat_within: faults.span("last_seat_within", raw.last_seat_within.as_ref(), Millis(0)),
@@ -308,14 +304,11 @@ fn build(raw: &RawPolicy, faults: &mut Faults<'_>) -> WholePolicy {
         refusals: raw.refuse.iter().map(|r| Refusal { tag: r.tag.clone(), reason: r.reason.clone() }).collect(),
         skills: raw.skills.clone(),
         name: raw.name.clone(),
-    };
-    let mut policy = WholePolicy { is_random, ..WholePolicy::with_base(base) };
-    for queue in &raw.queue {
-        policy.set_routing(queue.name.get_ref(), queue::routing(queue, &names, faults));
-        policy.set_outbound_reserve(queue.name.get_ref(), queue.outbound_reserve);
-        policy.set_async_queue(queue.name.get_ref(), queue::async_queue(queue, faults));
+        exclude_for: exclude_for(raw, faults),
+        deadlines_in_opening_hours: raw.deadlines_in_opening_hours,
+        peak_plans: raw.peak_plan.iter().map(|plan| peak::build(plan, &names.queues, faults)).collect(),
+        agent_levels: raw.agent_levels.as_ref().map(|levels| levels::build(levels, faults)).unwrap_or_default(),
     }
-    policy
 }
 
 fn class(raw: &RawClass, faults: &mut Faults<'_>) -> Class {

@@ -2,14 +2,15 @@
 
 use super::faults::{Declared, Faults, Number};
 use super::who;
-use crate::policy::routing::{EVERY_SKILL, QueueRouting, QueueSelection, StepRouting, Unavailable};
 use crate::policy::spanned::Spanned;
-use crate::policy::{AsyncQueue, AutoClose, Workflow};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
 use serde::Deserialize;
-use tidegate_model::policy::{Alternative, Closed, Lender, ONE_Q16, Preferred, Queue, Requirement, Selection, SkipIf, Step};
+use tidegate_model::policy::{
+    Alternative, AsyncQueue, AutoClose, Closed, EVERY_SKILL, Lender, ONE_Q16, Preferred, Queue, Requirement, Selection, SkipIf,
+    Step,
+};
 use tidegate_model::{Level, Millis};
 
 /// A queue. At most 64 may set `exclusive`, `interrupted_by`, `per_agent_max` or `quiet_after`, or interrupt others.
@@ -112,7 +113,7 @@ pub(super) struct RawQueue {
     callback_again_after: Option<Spanned<String>>,
     /// Agents whom outbound campaigns leave free.
     #[serde(default)]
-    pub(super) outbound_reserve: u16,
+    outbound_reserve: u16,
     /// Who may serve it, as the wait grows. At most 16.
     #[serde(default)]
     step: Vec<RawStep>,
@@ -204,6 +205,8 @@ pub(super) fn build(raw: &RawQueue, names: &Names<'_>, faults: &mut Faults<'_>) 
             lender: None,
             lasts: None,
             skip_if: SkipIf::Never,
+            relax: BTreeMap::new(),
+            preferred_score: None,
         });
     }
     let closed = [("refuse", Closed::Refuse), ("wait", Closed::Wait), ("overflow", Closed::Overflow)];
@@ -234,41 +237,26 @@ pub(super) fn build(raw: &RawQueue, names: &Names<'_>, faults: &mut Faults<'_>) 
         quiet_keeps_percent: quiet_keeps(raw, faults),
         callback_attempts: raw.callback_attempts.unwrap_or(3),
         callback_again_after: faults.span("queue.callback_again_after", raw.callback_again_after.as_ref(), Millis(1_800_000)),
+        selection: raw
+            .selection
+            .as_ref()
+            .map(|written| faults.one_of("queue.selection", Some(written), &super::SELECTIONS, Selection::LongestIdle)),
+        offer_to: raw.offer_to.unwrap_or(1),
+        overflow_wait_over: faults.optional("queue.overflow_wait_over", raw.overflow_wait_over.as_ref()),
+        follow_up_within: faults.optional("queue.follow_up_within", raw.follow_up_within.as_ref()),
+        asynchronous: async_queue(raw, faults),
+        outbound_reserve: raw.outbound_reserve,
     }
 }
 
-const SKIPS: [(&str, (SkipIf, Option<Unavailable>)); 4] = [
-    ("never", (SkipIf::Never, None)),
-    ("no-seat", (SkipIf::NoSeat, None)),
-    ("no-ready-agent", (SkipIf::Never, Some(Unavailable::NoReadyAgent))),
-    ("no-free-agent", (SkipIf::Never, Some(Unavailable::NoFreeAgent))),
+const SKIPS: [(&str, SkipIf); 4] = [
+    ("never", SkipIf::Never),
+    ("no-seat", SkipIf::NoSeat),
+    ("no-ready-agent", SkipIf::NoReadyAgent),
+    ("no-free-agent", SkipIf::NoFreeAgent),
 ];
 
-pub(super) fn routing(raw: &RawQueue, names: &Names<'_>, faults: &mut Faults<'_>) -> QueueRouting {
-    for skill in raw.step.iter().flat_map(|step| step.relax.keys()).filter(|skill| skill.get_ref() != EVERY_SKILL) {
-        known("queue.step.relax", Some(skill), &names.skills, faults);
-    }
-    let step = |raw: &RawStep| StepRouting {
-        relax: raw.relax.iter().map(|(skill, level)| (skill.get_ref().clone(), Level(*level))).collect(),
-        preferred_score: raw.preferred_score,
-        skip_if: match &raw.skip_if {
-            Some(written) => SKIPS.iter().find(|(name, _)| name == written.get_ref()).and_then(|(_, skip)| skip.1),
-            None => raw.preferred_score.and(Some(Unavailable::NoReadyAgent)),
-        },
-    };
-    QueueRouting {
-        selection: raw.selection.as_ref().map(|written| match written.get_ref().as_str() {
-            "random" => QueueSelection::Random,
-            _ => QueueSelection::By(faults.one_of("queue.selection", Some(written), &super::SELECTIONS, Selection::LongestIdle)),
-        }),
-        follow_up_within: faults.optional("queue.follow_up_within", raw.follow_up_within.as_ref()),
-        offer_to: raw.offer_to.filter(|count| *count != 1),
-        overflow_wait_over: faults.optional("queue.overflow_wait_over", raw.overflow_wait_over.as_ref()),
-        steps: raw.step.iter().map(|raw| (raw.name.clone(), step(raw))).collect(),
-    }
-}
-
-pub(super) fn async_queue(raw: &RawQueue, faults: &mut Faults<'_>) -> Option<AsyncQueue> {
+fn async_queue(raw: &RawQueue, faults: &mut Faults<'_>) -> Option<AsyncQueue> {
     if !raw.is_async {
         let places = [
             ("queue.assignee_wait", raw.assignee_wait.as_ref().map(Spanned::span)),
@@ -295,14 +283,13 @@ pub(super) fn async_queue(raw: &RawQueue, faults: &mut Faults<'_>) -> Option<Asy
         let remedy = "write a longer time, or \"never\"".into();
         faults.add(written.span().start, "queue.auto_close_after", "would close every conversation at once".into(), remedy);
     }
-    let mut settings = AsyncQueue::default().with_assignee_wait(faults.optional("queue.assignee_wait", raw.assignee_wait.as_ref()));
-    settings.workflow = Workflow {
+    Some(AsyncQueue {
+        assignee_wait: faults.optional("queue.assignee_wait", raw.assignee_wait.as_ref()),
         auto_close,
         assigns_mail: raw.assign_mail.as_ref().is_some_and(|assigns| *assigns.get_ref()),
         mail_quiet_after: faults.optional("queue.mail_quiet_after", raw.mail_quiet_after.as_ref()),
         has_team_access: raw.team_access.as_ref().is_some_and(|has_access| *has_access.get_ref()),
-    };
-    Some(settings)
+    })
 }
 
 /// What a quiet contact keeps of its units: all of them, unless the policy says less.
@@ -315,6 +302,10 @@ fn quiet_keeps(raw: &RawQueue, faults: &mut Faults<'_>) -> u8 {
 }
 
 fn step(raw: &RawStep, names: &Names<'_>, faults: &mut Faults<'_>) -> Step {
+    for skill in raw.relax.keys().filter(|skill| skill.get_ref() != EVERY_SKILL) {
+        known("queue.step.relax", Some(skill), &names.skills, faults);
+    }
+    let usual_skip = if raw.preferred_score.is_some() { SkipIf::NoReadyAgent } else { SkipIf::Never };
     Step {
         name: raw.name.clone(),
         any_of: any_of(raw, &names.skills, faults),
@@ -324,7 +315,9 @@ fn step(raw: &RawStep, names: &Names<'_>, faults: &mut Faults<'_>) -> Step {
         spares: raw.spares,
         lender: lender(raw, &names.queues, faults),
         lasts: faults.optional("queue.step.lasts", raw.lasts.as_ref()),
-        skip_if: faults.one_of("queue.step.skip_if", raw.skip_if.as_ref(), &SKIPS, (SkipIf::Never, None)).0,
+        skip_if: faults.one_of("queue.step.skip_if", raw.skip_if.as_ref(), &SKIPS, usual_skip),
+        relax: raw.relax.iter().map(|(skill, level)| (skill.get_ref().clone(), Level(*level))).collect(),
+        preferred_score: raw.preferred_score,
     }
 }
 

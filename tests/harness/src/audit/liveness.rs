@@ -3,13 +3,10 @@
 //! The checker reads the policy, the roster and the open contacts through the tenant's public views. It knows nothing of
 //! exclusions, reservations or holds, so whichever of them fails to end shows as a pair that lasts too long.
 
-use crate::policy::WholePolicy;
-use crate::tenant::{AgentView, ContactState, OpenContact, OpenStage};
-use crate::{OwnerRole, Tenant};
-use alloc::collections::BTreeMap;
-use alloc::format;
-use alloc::string::String;
-use alloc::vec::Vec;
+use std::collections::BTreeMap;
+use tidegate_core::policy::WholePolicy;
+use tidegate_core::tenant::{AgentView, ContactState, OpenContact, OpenStage};
+use tidegate_core::{OwnerRole, Tenant};
 use tidegate_model::output::Presence;
 use tidegate_model::policy::AI_SKILL;
 use tidegate_model::{ClassName, ContactId, Level, Millis, QueueName, SeatId, SkillName, Timestamp};
@@ -58,7 +55,7 @@ impl Liveness {
 pub fn check_diversion(tenant: &Tenant, contact: ContactId, asked: QueueName) -> Result<(), String> {
     let open = tenant.open_contacts(0, u32::MAX).0;
     let diverted = open.iter().find(|open| open.contact == contact && open.queue != asked);
-    let Some((policy, open)) = tenant.whole_policy().zip(diverted) else { return Ok(()) };
+    let Some((policy, open)) = tenant.policy().zip(diverted) else { return Ok(()) };
     let ready = tenant.seats().into_iter().filter(|seat| seat.presence == Presence::Ready && seat.linked);
     let serves = |agent: AgentView| (0..=u8::MAX).any(|step| could_serve(policy, &agent, open, step));
     if ready.filter_map(|seat| tenant.agent(seat.seat)).any(serves) {
@@ -68,7 +65,7 @@ pub fn check_diversion(tenant: &Tenant, contact: ContactId, asked: QueueName) ->
 }
 
 fn pairs(tenant: &Tenant) -> Vec<Pair> {
-    let Some(policy) = tenant.whole_policy().filter(|_| tenant.ledger().waiting > 0) else { return Vec::new() };
+    let Some(policy) = tenant.policy().filter(|_| tenant.ledger().waiting > 0) else { return Vec::new() };
     let seats = tenant.seats().into_iter();
     let idle = seats.filter(|seat| seat.presence == Presence::Ready && seat.linked && seat.used + seat.serving == 0);
     let idle: Vec<AgentView> = idle.filter_map(|seat| tenant.agent(seat.seat)).collect();
@@ -96,13 +93,11 @@ fn pairs(tenant: &Tenant) -> Vec<Pair> {
 /// after a transfer.
 fn could_serve(policy: &WholePolicy, agent: &AgentView, contact: &OpenContact, step: u8) -> bool {
     let has = |skill: SkillName, level: Level| agent.skills.iter().any(|known| known.0 == skill && known.1 >= level);
-    let queue = policy.base.queues.iter().find(|queue| QueueName::of(&queue.name) == contact.queue && queue.takes.is_none());
+    let queue = policy.queues.iter().find(|queue| QueueName::of(&queue.name) == contact.queue && queue.takes.is_none());
     let Some(queue) = queue else { return false };
-    let routing = policy.routing(&queue.name);
-    let needed = |skill, level| routing.needed_level(queue, usize::from(step), skill, level);
-    let is_open = |name| routing.steps.get(name).is_none_or(|step| step.preferred_score.is_none());
-    let step = queue.steps.get(usize::from(step)).filter(|step| step.spares == 0 && is_open(&step.name));
-    let people_only = policy.base.classes.iter().any(|class| ClassName::of(&class.name) == contact.class && class.people_only);
+    let needed = |skill, level| queue.needed_level(usize::from(step), skill, level);
+    let step = queue.steps.get(usize::from(step)).filter(|step| step.spares == 0 && step.preferred_score.is_none());
+    let people_only = policy.classes.iter().any(|class| ClassName::of(&class.name) == contact.class && class.people_only);
     step.is_some_and(|step| step.admits(|skill, level| has(SkillName::of(skill), level)))
         && contact
             .skills

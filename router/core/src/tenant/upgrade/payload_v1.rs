@@ -2,13 +2,12 @@
 //!
 //! The fields are those of that version in its order; nothing is ever added here.
 
+use crate::payload::layout::{self, Selection, SkipIf};
 use alloc::string::String;
 use alloc::vec::Vec;
 use serde::Deserialize;
 use tidegate_model::Millis;
-use tidegate_model::policy::{
-    self, AccountProfile, Alternative, Closed, Delivery, ONE_Q16, Order, Refusal, Requirement, Selection, SkipIf,
-};
+use tidegate_model::policy::{self, AccountProfile, Alternative, Closed, Delivery, ONE_Q16, Order, Refusal, Requirement};
 
 #[derive(Deserialize)]
 struct Step {
@@ -39,7 +38,7 @@ struct Queue {
 
 /// A policy of version 1.
 #[derive(Deserialize)]
-pub(crate) struct Policy {
+pub(super) struct Policy {
     name: String,
     selection: Selection,
     idle_slope_q16: i64,
@@ -56,9 +55,9 @@ pub(crate) struct Policy {
     refusals: Vec<Refusal>,
 }
 
-impl From<Policy> for policy::Policy {
+impl From<Policy> for layout::Policy {
     fn from(old: Policy) -> Self {
-        let step = |s: Step| policy::Step {
+        let step = |s: Step| layout::Step {
             name: s.name,
             any_of: alloc::vec![Alternative { requires: s.requires, without: Vec::new() }],
             weight_ms: 0,
@@ -69,7 +68,7 @@ impl From<Policy> for policy::Policy {
             lasts: s.lasts,
             skip_if: s.skip_if,
         };
-        let queue = |q: Queue| policy::Queue {
+        let queue = |q: Queue| layout::Queue {
             name: q.name,
             weight_ms: q.weight_ms,
             steps: q.steps.into_iter().map(step).collect(),

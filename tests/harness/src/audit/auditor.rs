@@ -3,9 +3,7 @@
 //!
 //! It keeps its own books of the population's floor and reads no state of the machine. Hand it every output in order.
 
-use alloc::collections::{BTreeMap, BTreeSet};
-use alloc::format;
-use alloc::string::String;
+use std::collections::{BTreeMap, BTreeSet};
 use tidegate_model::internal::since;
 use tidegate_model::output::{Item, Life, Output, Parked, SeatNotice};
 use tidegate_model::record::Face;
@@ -145,7 +143,7 @@ impl Auditor {
                 let weight = known.weight;
                 let used = self.used.entry(record.seat).or_default();
                 // A supervisor may fill a seat, not overfill it. Before version 3 the contact had nothing of what was parked for it.
-                let made = core::mem::take(&mut self.making_room);
+                let made = std::mem::take(&mut self.making_room);
                 self.version = record.version;
                 let full = if record.version < since::PARKED_UNITS { *used + made } else { *used };
                 let most = if record.face == Face::Assigned { UNITS.saturating_sub(full) } else { u32::MAX };
@@ -172,7 +170,7 @@ impl Auditor {
     }
 
     fn notice(&mut self, seat: SeatId, notice: SeatNotice) -> Result<(), String> {
-        let made = if matches!(notice, SeatNotice::Parked { .. }) { 0 } else { core::mem::take(&mut self.making_room) };
+        let made = if matches!(notice, SeatNotice::Parked { .. }) { 0 } else { std::mem::take(&mut self.making_room) };
         match notice {
             SeatNotice::Offered { contact, waiting_since, .. } => {
                 let known = self.contact(contact)?;

@@ -9,10 +9,10 @@ pub mod auditor;
 pub mod liveness;
 pub mod order;
 
-use crate::payload;
-use alloc::collections::{BTreeMap, BinaryHeap};
-use alloc::vec::Vec;
-use core::cmp::Reverse;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BinaryHeap};
+use tidegate_core::payload;
+use tidegate_core::policy::WholePolicy;
 use tidegate_model::codec;
 use tidegate_model::input::{Admin, ContactRequest, FirstOwner, Inbound, InboundAct, Input, SeatAct, SeatInput, TransferTo};
 use tidegate_model::output::{Item, Output, Presence, Role, SeatNotice};
@@ -242,8 +242,8 @@ impl Rig {
     /// # Panics
     /// If the text is no policy: the rig's own texts are.
     pub fn policy_entry(&self, text: &str, mark: u8) -> Vec<u8> {
-        let policy = crate::policy::parse("rig.toml", text).unwrap_or_else(|e| panic!("the rig's policy: {e}"));
-        let plan = crate::policy::encode(&policy);
+        let policy = WholePolicy::parse("rig.toml", text).unwrap_or_else(|e| panic!("the rig's policy: {e}"));
+        let plan = policy.encode(1);
         self.encode(&Input::Admin(Admin::Policy { hash: [mark; 32], plan: &plan }))
     }
 
@@ -568,5 +568,5 @@ fn profile_of(seat: u64, salt: u64) -> AgentProfile {
             skills.push(Requirement { skill: name.into(), level: level(8 * i as u32) });
         }
     }
-    AgentProfile { name: alloc::format!("agent {seat}"), skills, units: 6, cost_ms: (word % 3) as i64 * 500 }
+    AgentProfile { name: format!("agent {seat}"), skills, units: 6, cost_ms: (word % 3) as i64 * 500 }
 }

@@ -3,16 +3,17 @@
 //!
 //! The fields are those of that version in its order; nothing is ever added here. What a row of them holds has not changed since.
 
+use crate::payload::layout::{self, Queue, Selection};
 use alloc::string::String;
 use alloc::vec::Vec;
 use serde::Deserialize;
 use tidegate_model::Millis;
 use tidegate_model::hours::Hours;
-use tidegate_model::policy::{self, AccountProfile, Class, Delivery, Order, Queue, Refusal, Selection, TagRule};
+use tidegate_model::policy::{AccountProfile, Class, Delivery, Order, Refusal, TagRule};
 
 /// A policy of version 2.
 #[derive(Deserialize)]
-pub(crate) struct Policy {
+pub(super) struct Policy {
     name: String,
     selection: Selection,
     idle_slope_q16: i64,
@@ -33,7 +34,7 @@ pub(crate) struct Policy {
     tags: Vec<TagRule>,
 }
 
-impl From<Policy> for policy::Policy {
+impl From<Policy> for layout::Policy {
     fn from(old: Policy) -> Self {
         Self {
             name: old.name,

@@ -6,11 +6,8 @@
 //!
 //! Whoever cannot be answered is passed over rightly: it counts answers, too, from the rows that open and what became of them.
 
-use crate::{SEM_VERSION, payload};
-use alloc::collections::{BTreeMap, BTreeSet};
-use alloc::format;
-use alloc::string::String;
-use alloc::vec::Vec;
+use std::collections::{BTreeMap, BTreeSet};
+use tidegate_core::{SEM_VERSION, payload};
 use tidegate_model::codec;
 use tidegate_model::input::{Admin, ContactRequest, EffectResult, InboundAct, Input, SeatAct, TransferTo};
 use tidegate_model::internal::since;
