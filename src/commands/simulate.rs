@@ -94,7 +94,7 @@ pub fn read_in(path: &Path, lang: Lang) -> Result<(Setup, String), Failure> {
 /// As [`read_in`], with the highest phase at so many times the usual rate. The hash is that of the scenario as it then is.
 pub fn read_at_peak(path: &Path, times: f64, lang: Lang) -> Result<(Setup, String), Failure> {
     let Texts { scenario, policy_file, policy, .. } = texts_in(path, lang)?;
-    let peak = scenario.clone().with_peak(times).with_context(|| format!("{}: --peak", path.display())).map_err(Failure::Input)?;
+    let peak = scenario.with_peak(times).with_context(|| format!("{}: --peak", path.display())).map_err(Failure::Input)?;
     let text = peak.to_toml().context("the scenario cannot be written as TOML")?;
     setup(path, Texts { scenario: peak, text, policy_file, policy }).map_err(Failure::Input)
 }

@@ -53,7 +53,7 @@ pub fn run(args: &Tune, lang: Lang) -> Result<(), Failure> {
     let paged = page.map(|page| write_page(page, &scenario.name, &tuned.finals, &[], Some(&changes), lang)).transpose();
     if args.json {
         print_json(&json!({
-            "output": args.output, "changes": changes, "looks": tuned.looks, "simple": &tuned.simple, "finals": &tuned.finals,
+            "output": args.output, "changes": changes, "looks": tuned.looks, "simple": tuned.simple, "finals": tuned.finals,
             "bound": tuned.bound,
         }))?;
         return paged.map(|_| ());

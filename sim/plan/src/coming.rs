@@ -6,8 +6,7 @@
 
 use crate::goal::{Goal, Seen};
 use crate::trial::{Halt, Trial};
-use tidegate_sim::internal::campaigns::CampaignRuns;
-use tidegate_sim::internal::{can_serve, pauses};
+use tidegate_sim::internal::can_serve;
 use tidegate_sim::run::Part;
 use tidegate_sim::scenario::{Demand, Scenario};
 
@@ -32,7 +31,7 @@ pub(crate) struct Coming {
 /// There are enough agents once the mean waits are under a second and every goal is met.
 fn suffices_beside_campaigns(trial: &Trial<'_>, goals: &[Goal], levels: &[u32], part: &Part) -> Result<bool, Halt> {
     let mut demands = part.rows().iter().flat_map(|row| &row.demands);
-    if CampaignRuns::of(part).is_empty() || demands.any(|demand| demand.counts.wait_ms > 1_000 * demand.counts.contacts) {
+    if part.campaigns().is_empty() || demands.any(|demand| demand.counts.wait_ms > 1_000 * demand.counts.contacts) {
         return Ok(false);
     }
     let seen = trial.play(goals, levels, trial.planner.seed, trial.looks.get())?;
@@ -79,7 +78,7 @@ impl Coming {
             let (ms, served) = seen.fold((0, 0), |(ms, n), seen| (ms + seen.handled_ms, n + seen.counts.served));
             let at_once = home[d].iter().flatten().next().map_or(1.0, |group| at_once(scenario, *group, &scenario.demand[d]));
             let queue = scenario.demand[d].queue_name();
-            let pauses = pauses(trial.planner.scenario).filter(|pauses| pauses.follow(queue));
+            let pauses = trial.planner.scenario.pauses.as_ref().filter(|pauses| pauses.follow(queue));
             let pause_s = pauses.map_or(0.0, |pauses| pauses.mean_s(1) * (1.0 - pauses.unqueued.get(queue).unwrap_or(&0.0)));
             if served == 0 { 0.0 } else { ms as f64 / served as f64 / 1_000.0 / at_once + pause_s }
         });

@@ -17,7 +17,6 @@ use crate::trial::{APART, Halt, Trial};
 use std::cell::{Cell, RefCell};
 use thiserror::Error;
 use tidegate_sim::floor::SetupError;
-use tidegate_sim::internal::campaigns::CampaignRuns;
 use tidegate_sim::output::student::t_quantile;
 use tidegate_sim::scenario::Plan;
 
@@ -317,7 +316,7 @@ impl Work<'_> {
     fn see(&mut self) -> Result<Coming, Halt> {
         let pilot = self.trial.part(self.planner.scenario.clone(), self.trial.planner.seed, 2)?;
         let offered: u64 = pilot.rows().iter().flat_map(|row| &row.demands).map(|demand| demand.counts.contacts).sum();
-        let attempts: u64 = CampaignRuns::of(&pilot).replications.values().flatten().map(|campaign| campaign.attempts).sum();
+        let attempts: u64 = pilot.campaigns().replications.values().flatten().map(|campaign| campaign.attempts).sum();
         let contacts = ((offered + ATTEMPT_EFFORT * attempts) / 2).max(1);
         let effort = self.planner.effort;
         self.trial.looks.set((effort.look / contacts).clamp(8, 400));

@@ -158,7 +158,7 @@ fn a_banks_first_morning() {
 }
 
 mod nightly {
-    use super::{Alone, Effort, Played, QUICK, Question, check, example, plan};
+    use super::{Alone, Effort, Planner, Played, QUICK, check, example};
 
     /// A search whose rounds end early leaves a pool at what it began with.
     #[test]

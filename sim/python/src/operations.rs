@@ -19,7 +19,7 @@ use tidegate_sim::forecast::ahead::{self, Ahead};
 use tidegate_sim::forecast::aht::AhtModel;
 use tidegate_sim::forecast::series::written;
 use tidegate_sim::kernel::Streams;
-use tidegate_sim::run::{Crew, RunConfig, simulate};
+use tidegate_sim::run::{Crew, Outcome, RunConfig, simulate};
 use tidegate_sim::scenario::{Arrivals, ClockTime, Scenario, Span, parse};
 
 /// Sample paths behind a forecast's quantiles, as on the command line.

@@ -83,7 +83,7 @@ mod tests {
                              { name = 'east', zone = 'Asia/Shanghai', open = { mon-fri = '09:00-18:00' } }]";
         let policy = WholePolicy::parse("policy", text).expect("a policy");
         let time = |text: &str| Timestamp(text.parse::<jiff::Timestamp>().expect("a time").as_millisecond() as u64);
-        let ago = |queue, days| same_time(policy, Some(queue), time("2027-03-30T09:00+02:00"), days);
+        let ago = |queue, days| same_time(&policy, Some(queue), time("2027-03-30T09:00+02:00"), days);
         assert_eq!([ago("any", 1), ago("any", 7)], [time("2027-03-29T09:00+02:00"), time("2027-03-23T09:00+01:00")]);
         assert_eq!(ago("east", 7), time("2027-03-23T15:00+08:00"));
     }

@@ -326,7 +326,7 @@ mod tests {
             for (proposal, seed) in [(Proposal::default(), seed), (other, !seed)] {
                 let setup = Variant::new(&snapshot, &model, &proposal).expect("a variant").days.remove(0).setup;
                 assert_eq!(*setup.policy(), played(seed), "seed {seed}");
-                let [period] = setup.scenario().peak_periods else { panic!("seed {seed}: one plan is on") };
+                let [period] = setup.scenario().peak_periods.as_slice() else { panic!("seed {seed}: one plan is on") };
                 assert_eq!((period.name.as_str(), period.lasts.whole_ms()), ("rush", 60_000));
             }
         }

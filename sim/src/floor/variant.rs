@@ -26,7 +26,7 @@ impl Setup {
     }
 
     pub(super) fn distributor(&self) -> Distributor {
-        let policy = super::hours::on_run_clock(&self.policy, self.scenario);
+        let policy = super::hours::on_run_clock(&self.policy, &self.scenario);
         let mut distributor =
             Distributor::with_policy(self.limits, policy, Timestamp(0)).expect("the policy was checked when it was read");
         self.queues_of_pools().for_each(|queue| distributor.set_staffed_elsewhere(queue));
@@ -117,6 +117,6 @@ mod tests {
         let mut tallies = setup.tallies();
         let mut observer = |event| events.push(event);
         let floor = Floor::<PLAIN>::new(setup, setup.distributor(), 1, 0, false, &mut tallies, Some(&mut observer));
-        (floor.run().0, events)
+        (floor.run(), events)
     }
 }

@@ -8,7 +8,7 @@
 //! It knows neither what an event means nor where time comes from. [`super::Agenda`] is its bare sister, without a slab.
 
 use super::heap::{Heap, Key};
-use tidegate_model::{Millis, Timestamp};
+use tidegate_model::Timestamp;
 
 /// Names one scheduled event, for [`Calendar::cancel`]. Never names another event later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

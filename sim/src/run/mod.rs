@@ -149,6 +149,11 @@ impl Part {
         &self.rows
     }
 
+    /// What each outbound campaign did.
+    pub fn campaigns(&self) -> &CampaignRuns {
+        &self.campaigns
+    }
+
     /// Sums by interval, all demands together.
     pub fn series(&self) -> &SeriesSums {
         &self.series

@@ -3,7 +3,7 @@
 use crate::floor::kit::{example, nightly, policy, run, setup};
 use tidegate_sim::floor::Setup;
 use tidegate_sim::internal::campaigns::{CampaignOutcome, CampaignReport, CampaignRuns};
-use tidegate_sim::run::{Alone, Outcome, RunConfig, simulate};
+use tidegate_sim::run::{Alone, RunConfig, simulate};
 use tidegate_sim::scenario::{Scenario, parse};
 
 const USUAL: &str = "answers = 0.3\ntalk = { kind = 'log-normal', mean = '150s', cv = 0.8 }";
@@ -27,7 +27,7 @@ fn play(setup: &Setup, seed: u64) -> Vec<CampaignOutcome> {
 
 fn runs(setup: &Setup, replications: u64, shard: (u64, u64)) -> CampaignRuns {
     let part = simulate(setup, &RunConfig { seed: 1, replications, antithetic: false, precision: None, shard }, &Alone);
-    Outcome::new(setup, String::new(), 1, false, part).campaign_runs
+    part.campaigns().clone()
 }
 
 fn report(setup: &Setup, replications: u64) -> CampaignReport {

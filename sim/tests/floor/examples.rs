@@ -30,7 +30,7 @@ fn every_scenario_accounts_for_every_contact() {
             let mut served = 0;
             for (demand, named) in row.demands.iter().zip(&setup.scenario().demand) {
                 let counts = demand.counts;
-                assert_eq!(counts.contacts, counts.exits.iter().sum::<u64>(), "{name}, {}: an exit is missing", named.name);
+                assert_eq!(counts.contacts, counts.exits.total(), "{name}, {}: an exit is missing", named.name);
                 // What was contained never asked for a person.
                 assert_eq!(counts.contacts, counts.offered + demand.contained, "{name}, {}", named.name);
                 let timed_out =

@@ -27,7 +27,7 @@ use tidegate_plan::solve::{Solution, SolveError};
 use tidegate_plan::{PlanError, Planner, Stage, Standing};
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::floor::Setup;
-use tidegate_sim::internal::campaigns::{CampaignReport, campaigns};
+use tidegate_sim::internal::campaigns::CampaignReport;
 use tidegate_sim::scenario::{Scenario, fault_at};
 
 /// What the command answers.
@@ -144,7 +144,7 @@ fn make(args: &Plan, setup: &Setup, terms: &Terms, config_sha256: String, crew: 
     let mut answer = Answer { config_sha256, solution, why, by_agent, campaigns: Vec::new() };
     let needs_run = args.report.is_some() || !setup.scenario().campaigns.is_empty();
     let proof = needs_run.then(|| page::play(args, &answer, setup, crew, lang)).transpose();
-    answer.campaigns = proof.iter().flatten().flat_map(|proof| proof.campaigns()).collect();
+    answer.campaigns = proof.iter().flatten().flat_map(|proof| proof.campaigns.clone()).collect();
     let Solution { plan, shifts: made, .. } = &answer.solution;
     if made.is_none() && !options.shifts.is_empty() {
         let words =

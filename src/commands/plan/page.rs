@@ -12,10 +12,9 @@ use anyhow::{Context, anyhow};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::path::Path;
-use tidegate_report::PlanPage;
-use tidegate_report::Reason;
+use tidegate_report::{PlanPage, Reason};
 use tidegate_sim::floor::Setup;
-use tidegate_sim::run::{Figure, RunConfig, simulate};
+use tidegate_sim::run::{Figure, Outcome, RunConfig, simulate};
 
 /// Fewest replications of the run, so that a day's lines have bands.
 const REPLICATIONS_MIN: u32 = 20;

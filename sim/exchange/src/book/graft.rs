@@ -9,7 +9,7 @@ use super::writer::{self, Sheet};
 use super::xml::{Changes, Element, elements};
 use quick_xml::escape::escape;
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{Cursor, Read, Seek, Write};
+use std::io::{Read, Seek, Write};
 use thiserror::Error;
 use zip::write::SimpleFileOptions;
 use zip::{ZipArchive, ZipWriter};

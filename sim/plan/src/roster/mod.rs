@@ -1,8 +1,8 @@
 //! Who works when: people with their duties, whoever made them, and what the floor makes of them.
 //!
 //! A [`Roster`] comes from [`Cover::roster`](crate::shifts::Cover::roster) or from a file of another tool ([`crate::exchange`]). It becomes the
-//! scenario's own shifts ([`Roster::on`]), is played like any other scenario ([`Planner::score`](crate::Planner::score)), and when what is missed is covered again, that is
-//! [`repair()`]. Moments are seconds after the scenario's start. It knows no file format.
+//! scenario's own shifts ([`Roster::on`]), is played like any other scenario ([`Planner::score`](crate::Planner::score)), and when
+//! what is missed is covered again, that is [`repair()`]. Moments are seconds after the scenario's start. It knows no file format.
 
 pub(crate) mod contract;
 pub(crate) mod play;

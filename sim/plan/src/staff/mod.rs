@@ -30,7 +30,6 @@ pub use workload::shows_daily_variation;
 
 use formula::Pool;
 use solved::Solved;
-use tidegate_sim::calibrate::Calibration;
 use tidegate_sim::run::Crew;
 use workload::Workload;
 

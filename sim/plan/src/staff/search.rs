@@ -6,7 +6,7 @@
 //! above the target at 95 % confidence.
 
 use super::formula::{Pool, service_level};
-use super::workload::{CONTACTS, Row, Workload, with_lead};
+use super::workload::{Row, Workload, with_lead};
 use super::{Options, Requirement, SIMULATED_CONTACTS_MAX, Simulation, StaffError};
 use std::collections::BTreeMap;
 use tidegate_sim::erlang::{AGENTS_MAX, ErlangError};

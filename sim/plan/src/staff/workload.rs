@@ -28,7 +28,7 @@ const LEAD_MAX_S: f64 = 3.0 * DAY_S as f64;
 /// The default time that a customer takes to reply.
 const REPLY_AFTER_S: f64 = 7_200.0;
 /// The demand and the queue of [`ONE_QUEUE`].
-pub(super) const CONTACTS: &str = "contacts";
+const CONTACTS: &str = "contacts";
 
 /// One queue with exponential handle times. The mean is one second, so that the handle profile holds the AHT.
 const ONE_QUEUE: &str = r#"

@@ -193,10 +193,12 @@ pub fn simple(policy: &WholePolicy) -> Vec<(String, WholePolicy)> {
         SELECTIONS.into_iter().zip(["longest idle", "best skilled", "least skilled", "least loaded"]).collect()
     };
     plain.selection = choices[0].0;
-    let mut simple: Vec<(String, WholePolicy)> = choices
-        .into_iter()
-        .map(|(selection, name)| (format!("first come, {name}"), WholePolicy { selection, ..plain.clone() }))
-        .collect();
+    let mut simple = Vec::new();
+    for (selection, name) in choices {
+        let mut first_come = plain.clone();
+        first_come.selection = selection;
+        simple.push((format!("first come, {name}"), first_come));
+    }
     let queues = plain.queues.len();
     if queues < 2 {
         return simple;

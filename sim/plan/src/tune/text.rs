@@ -94,7 +94,7 @@ pub fn changes(from: &WholePolicy, to: &WholePolicy) -> Vec<Change> {
         from: String::new(),
         to: span(late.weight_ms),
     });
-    let slope = |policy: &Policy| (policy.idle_slope_q16 as f64 / ONE_Q16 as f64).to_string();
+    let slope = |policy: &WholePolicy| (policy.idle_slope_q16 as f64 / ONE_Q16 as f64).to_string();
     let idle_slope = Change { field: "idle_slope".to_owned(), from: slope(from), to: slope(to) };
     let of_steps = steps(from, to).flat_map(|(queue, from, to)| {
         let field = |key: &str| format!("queue \"{}\".step \"{}\".{key}", queue.name, from.name);
@@ -313,6 +313,7 @@ fn written(knob: Knob, policy: &WholePolicy) -> Option<String> {
                 Selection::LeastSkilled => "least-skilled",
                 Selection::LeastLoaded => "least-loaded",
                 Selection::RoundRobin => "round-robin",
+                Selection::Random => "random",
             }
             .to_owned(),
         ),
