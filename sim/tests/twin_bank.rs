@@ -8,7 +8,6 @@
 use crate::support::data;
 use std::path::Path;
 use tidegate_core::Ledger;
-use tidegate_core::ledger::exit_slugs;
 use tidegate_model::TenantId;
 use tidegate_sim::bank::{BankDay, BankWeek, Between, Course, DeskHabits, STORM_DAY, Script, WrapUp, fit_head_start, policy};
 use tidegate_sim::kernel::Streams;
@@ -34,7 +33,7 @@ fn run(path: &Path, days: &[BankDay], options: Play) -> BankRun {
 }
 
 fn exits(ledger: &Ledger, slug: &str) -> u64 {
-    exit_slugs().iter().zip(ledger.exits).filter(|(name, _)| **name == slug).map(|(_, count)| count).sum()
+    ledger.exits.get(slug)
 }
 
 /// What the rows fix, whatever a router does.

@@ -11,7 +11,7 @@ use tidegate_model::internal::campaign::{ATTEMPTS_MAX, CAMPAIGNS_MAX, CONNECT_WI
 use tidegate_model::policy::{SkipIf, Step};
 use tidegate_model::{Level, Millis};
 
-pub(super) const KEY: &str = "campaign";
+const KEY: &str = "campaign";
 
 /// An outbound campaign.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -174,10 +174,9 @@ impl Campaign {
 
     /// Whether an agent with these skills may get its calls: at the queue's first step, or at one that skipping leads to.
     pub(crate) fn admits(&self, policy: &WholePolicy, has: impl Fn(&str, Level) -> bool) -> bool {
-        let rules = |step: &Step| policy.routing(&self.queue).steps.get(&step.name).cloned().unwrap_or_default();
-        let steps = policy.base().queues.iter().filter(|queue| queue.name == self.queue).flat_map(|queue| &queue.steps);
-        let decides = |step: &&Step| step.admits(&has) || (step.skip_if == SkipIf::Never && rules(step).skip_if.is_none());
-        steps.filter(|step| rules(step).preferred_score.is_none()).find(decides).is_some_and(|step| step.admits(&has))
+        let steps = policy.queue(&self.queue).into_iter().flat_map(|queue| &queue.steps);
+        let decides = |step: &&Step| step.admits(&has) || step.skip_if == SkipIf::Never;
+        steps.filter(|step| step.preferred_score.is_none()).find(decides).is_some_and(|step| step.admits(&has))
     }
 
     fn check(&self, at: &str, length: Span, faults: &mut Faults<'_>) {
@@ -246,7 +245,7 @@ pub(super) fn check_against(
     policy: &WholePolicy,
     faults: &mut Faults<'_>,
 ) {
-    let queues: Vec<String> = policy.base().queues.iter().map(|queue| queue.name.clone()).collect();
+    let queues: Vec<String> = policy.queues.iter().map(|queue| queue.name.clone()).collect();
     for (i, campaign) in campaigns.iter().enumerate().take(CAMPAIGNS_MAX) {
         let field = format!("{KEY}[{i}].queue");
         let has_agents =
@@ -259,21 +258,12 @@ pub(super) fn check_against(
     }
 }
 
-/// Adds the tables to the JSON Schema of a scenario.
-pub(super) fn add_to_schema(schema: &mut serde_json::Value) {
-    let own = schemars::schema_for!(Vec<Campaign>).to_value();
-    for (name, definition) in own["$defs"].as_object().into_iter().flatten() {
-        schema["$defs"][name] = definition.clone();
-    }
-    schema["properties"][KEY] = serde_json::json!({ "description": "Outbound campaigns.", "type": "array", "items": own["items"] });
-}
-
 fn span(Millis(ms): Millis) -> Span {
     Span::from_seconds(ms as f64 / 1_000.0).unwrap_or_default()
 }
 
 fn answer_after() -> Spread {
-    Spread::uniform(span(Millis(4_000)), span(Millis(20_000))).expect("the bounds are in order")
+    Spread::Uniform { min: span(Millis(4_000)), max: span(Millis(20_000)) }
 }
 
 fn ring_time() -> Span {

@@ -8,7 +8,6 @@
 //! Source: R. Hooke, T. A. Jeeves, Journal of the ACM 8 (1961) 212-229.
 
 use super::Tuning;
-use super::knobs::with_base;
 use super::levers::Lever;
 use crate::compare::play;
 use crate::merit::Prices;
@@ -16,21 +15,21 @@ use std::collections::BTreeMap;
 use tidegate_core::policy::WholePolicy;
 use tidegate_sim::floor::Setup;
 use tidegate_sim::run::Crew;
-use tidegate_sim::scenario::WholeScenario;
+use tidegate_sim::scenario::Scenario;
 
 /// Rungs of the first stride.
 const STRIDE: usize = 4;
 
 /// What has been played, by policy.
 pub(super) struct Played<'a> {
-    scenario: &'a WholeScenario,
+    scenario: &'a Scenario,
     tuning: &'a Tuning,
     crew: &'a dyn Crew,
     scores: BTreeMap<Vec<u8>, Option<f64>>,
 }
 
 impl<'a> Played<'a> {
-    pub(super) fn new(scenario: &'a WholeScenario, tuning: &'a Tuning, crew: &'a dyn Crew) -> Self {
+    pub(super) fn new(scenario: &'a Scenario, tuning: &'a Tuning, crew: &'a dyn Crew) -> Self {
         Self { scenario, tuning, crew, scores: BTreeMap::new() }
     }
 
@@ -53,10 +52,10 @@ impl<'a> Played<'a> {
     }
 
     fn play(&self, policy: &WholePolicy) -> Option<f64> {
-        let setup = Setup::from_whole(self.scenario.clone(), "the scenario", "", policy.clone()).ok()?;
+        let setup = Setup::with_policy(self.scenario.clone(), "the scenario", "", policy.clone()).ok()?;
         let numbers: Vec<u64> = (0..self.tuning.replications).collect();
         let part = play(&setup, self.tuning.seed, &numbers, self.crew);
-        Some(self.tuning.by.judge(part.rows(), &Prices::of(self.scenario.base()))?.estimate)
+        Some(self.tuning.by.judge(part.rows(), &Prices::of(self.scenario))?.estimate)
     }
 }
 
@@ -67,11 +66,11 @@ pub(super) fn search(from: &WholePolicy, knobs: &[Lever], played: &mut Played<'_
     while stride > 0 {
         let before = best.1;
         for knob in knobs {
-            let ladder = knob.ladder(best.0.base());
-            let here = ladder.binary_search(&knob.value(best.0.base())).unwrap_or(0);
+            let ladder = knob.ladder(&best.0);
+            let here = ladder.binary_search(&knob.value(&best.0)).unwrap_or(0);
             let rungs = [here.checked_add(stride).filter(|up| *up < ladder.len()), here.checked_sub(stride)];
             for rung in rungs.into_iter().flatten() {
-                let policy = with_base(&best.0, knob.set(best.0.base(), ladder[rung]));
+                let policy = knob.set(&best.0, ladder[rung]);
                 if let Some(score) = played.score(&policy)
                     && score > best.1
                 {
