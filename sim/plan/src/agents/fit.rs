@@ -16,12 +16,10 @@ use tidegate_sim::calibrate::{
     AgentId, At, CalibrateError, Calibration, ClassId, DayNumber, Ended, History, Observed, Service, Standing, calibrate,
 };
 use tidegate_sim::floor::{Happened, Setup};
-use tidegate_sim::internal::{
-    Pauses, breaks_follow_queue, day_without_agents, handle_factor, logged_work, set_pauses, tally_within,
-};
+use tidegate_sim::internal::{Pauses, breaks_follow_queue, day_without_agents, handle_factor, logged_work, tally_within};
 use tidegate_sim::kernel::Streams;
 use tidegate_sim::run::Crew;
-use tidegate_sim::scenario::{Group, ROWS_MAX, Scenario, Shift, Span, Staffing, WholeScenario};
+use tidegate_sim::scenario::{Group, ROWS_MAX, Scenario, Shift, Span, Staffing};
 
 /// Of a long or large log, the latest days with about so many contacts give the pauses.
 const COUNTED_CONTACTS: usize = 200_000;
@@ -189,7 +187,7 @@ impl<'a> Fit<'a> {
 
     /// One replication, as a log would show it.
     fn play(&self, setup: &Setup, seed: u64, number: u64) -> Day {
-        let demands = &setup.whole_scenario().base().demand;
+        let demands = &setup.scenario().demand;
         let class_of = |demand: usize| demands.iter().position(|other| other.queue == demands[demand].queue).unwrap_or(demand);
         let classes: Vec<ClassId> = (0..demands.len()).map(|demand| ClassId(class_of(demand) as u16)).collect();
         let mut contacts: BTreeMap<u64, Observed> = BTreeMap::new();
@@ -288,7 +286,6 @@ impl<'a> Fit<'a> {
         let mut policy = policy(&self.policy_text, &slow_down)?;
         // A queue that the fitted days did not have is routed like the largest one.
         for name in scenario.demand.iter().map(|demand| demand.queue_name()) {
-            let policy = policy.base_mut();
             if !policy.queues.iter().any(|queue| queue.name == name) {
                 let mut queue = policy.queues[0].clone();
                 name.clone_into(&mut queue.name);
@@ -299,9 +296,8 @@ impl<'a> Fit<'a> {
             }
         }
         let name = scenario.name.clone();
-        let mut scenario = WholeScenario::from(scenario);
-        set_pauses(&mut scenario, pauses);
-        Ok(Setup::from_whole(scenario, &name, "", policy)?)
+        scenario.pauses = pauses;
+        Ok(Setup::with_policy(scenario, &name, "", policy)?)
     }
 }
 
