@@ -212,7 +212,7 @@ impl Settings {
         let queues: Vec<_> = policy.queues.iter().map(|queue| queue.name.as_str()).collect();
         let classes: Vec<_> = policy.classes.iter().map(|class| class.name.as_str()).collect();
         let skills: Vec<_> = policy.skills.iter().map(String::as_str).collect();
-        let mut used = vec![("queue".to_owned(), self.queue.as_ref().unwrap_or(&policy.default_queue))];
+        let mut used = vec![("queue".to_owned(), self.queue.as_ref().unwrap_or(policy.default_queue))];
         for (at, route) in self.route.iter().enumerate() {
             let key = |field: &str| format!("route[{at}].{field}");
             let languages = LANGUAGES.map(|(code, _)| code);

@@ -10,7 +10,7 @@ use std::fmt::{self, Display};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tidegate_model::policy::{AccountProfile, Policy};
+use tidegate_model::policy::{AccountProfile, PolicyView};
 
 /// The surroundings of one table while it is checked.
 #[non_exhaustive]
@@ -22,7 +22,7 @@ pub struct Check<'a> {
     /// The directory that relative paths start from.
     pub base: &'a Path,
     /// The tenant's policy, if it is valid. Settings that were stored over the API are loaded without it.
-    pub policy: Option<&'a Policy>,
+    pub policy: Option<PolicyView<'a>>,
     /// Faults, each with its key, such as `face.title` or `origins[2]`.
     pub errors: Vec<(String, String)>,
     /// The same for settings that are valid but probably not meant.
@@ -103,7 +103,7 @@ impl fmt::Debug for Contents {
 
 impl<'a> Check<'a> {
     /// A check that has found nothing yet.
-    pub fn new(account: Account, profile: AccountProfile, base: &'a Path, policy: Option<&'a Policy>) -> Self {
+    pub fn new(account: Account, profile: AccountProfile, base: &'a Path, policy: Option<PolicyView<'a>>) -> Self {
         Self { account, profile, base, policy, errors: Vec::new(), warnings: Vec::new(), confinement: None, uses: Uses::default() }
     }
 

@@ -18,7 +18,7 @@ use tidegate_channels::internal::Ice;
 use tidegate_channels::provider::Secret;
 use tidegate_media::Clip;
 use tidegate_model::input::ContactRequest;
-use tidegate_model::policy::{Closed, Policy};
+use tidegate_model::policy::{Closed, PolicyView};
 use tidegate_model::{ClassName, Level, QueueName, SeatId, SkillName, TagName};
 
 pub const MAIN_MENU: &str = "main";
@@ -348,7 +348,7 @@ impl Config {
         self.settings.record || self.settings.speech.as_ref().is_some_and(|speech| speech.transcribe_calls)
     }
 
-    fn check_names(&self, policy: &Policy, check: &mut Check<'_>) {
+    fn check_names(&self, policy: PolicyView<'_>, check: &mut Check<'_>) {
         let settings = &self.settings;
         let queues: Vec<_> = policy.queues.iter().map(|queue| queue.name.as_str()).collect();
         let classes: Vec<_> = policy.classes.iter().map(|class| class.name.as_str()).collect();
@@ -367,7 +367,7 @@ impl Config {
             }
         }
         let find = |name: Option<&String>| {
-            let name = name.or(settings.queue.as_ref()).unwrap_or(&policy.default_queue);
+            let name = name.or(settings.queue.as_ref()).unwrap_or(policy.default_queue);
             policy.queues.iter().find(|queue| queue.name == *name)
         };
         match messages.and_then(find) {

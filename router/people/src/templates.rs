@@ -112,7 +112,7 @@ mod tests {
     fn every_template_is_a_valid_policy_of_its_name() {
         for template in TEMPLATES {
             let policy = WholePolicy::parse("policy.toml", template.policy).unwrap_or_else(|faults| panic!("{faults}"));
-            assert_eq!(policy.base().name, template.name);
+            assert_eq!(policy.name, template.name);
         }
     }
 }

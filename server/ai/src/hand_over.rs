@@ -9,7 +9,7 @@ use tidegate_router::node::Cells;
 /// The first of `wanted` that is usable, or else the queue in which a person is most likely to take the contact.
 pub(super) fn queue(cells: &Cells, tenant: TenantId, seat: SeatId, wanted: [QueueName; 2]) -> BoxFuture<Option<QueueName>> {
     let choice = cells.of(tenant).query(tenant, move |machine| {
-        let exists = machine.base_policy()?.queues.iter().any(|queue| QueueName::of(&queue.name) == wanted[0]);
+        let exists = machine.policy()?.queues.iter().any(|queue| QueueName::of(&queue.name) == wanted[0]);
         Some((exists, choose(machine, seat, wanted)))
     });
     Box::pin(async move {
@@ -23,7 +23,7 @@ pub(super) fn queue(cells: &Cells, tenant: TenantId, seat: SeatId, wanted: [Queu
 }
 
 fn choose(machine: &Tenant, seat: SeatId, wanted: [QueueName; 2]) -> Option<QueueName> {
-    let (policy, sender) = (machine.base_policy()?, machine.agent(seat));
+    let (policy, sender) = (machine.policy()?, machine.agent(seat));
     let name = |queue: &Queue| QueueName::of(&queue.name);
     let configured = wanted.iter().filter_map(|wanted| policy.queues.iter().find(|queue| name(queue) == *wanted));
     // Only a queue that is in doubt costs a look at the roster.

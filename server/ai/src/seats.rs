@@ -72,7 +72,7 @@ impl Hooks for SeatHooks {
     fn class_rules(&self, name: ClassName, account: AccountId) -> BoxFuture<ClassRules> {
         let is_chinese = self.senders.is_chinese(self.tenant, account);
         let rules = self.cells.of(self.tenant).query(self.tenant, move |machine| {
-            let policy = machine.base_policy()?;
+            let policy = machine.policy()?;
             let class = policy.classes.iter().find(|class| ClassName::of(&class.name) == name);
             let idle_limit = Some(class.and_then(|class| class.idle_close_after).unwrap_or(policy.idle_close_after));
             Some(ClassRules { idle_limit, is_people_only: class.is_some_and(|class| class.people_only), is_chinese })

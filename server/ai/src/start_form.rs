@@ -102,7 +102,7 @@ async fn ready_seat(
 ) -> Result<Option<SeatId>, PortError> {
     let agents = node.cells.of(tenant).query(tenant, move |machine| {
         let class = machine.conversation(conversation)?.contact?.class;
-        let is_for_people = machine.base_policy()?.classes.iter().any(|one| one.people_only && ClassName::of(&one.name) == class);
+        let is_for_people = machine.policy()?.classes.iter().any(|one| one.people_only && ClassName::of(&one.name) == class);
         (!is_for_people).then(|| seats.iter().filter_map(|seat| machine.agent(*seat)).collect::<Vec<_>>())
     });
     for agent in agents.await?.unwrap_or_default() {

@@ -191,7 +191,7 @@ impl Routes {
         let (node, available) = (self.cells.of(tenant), self.accounts.of(tenant));
         node.catch_up(tenant).await.map_err(busy)?;
         let queues = node.query(tenant, |machine| {
-            machine.base_policy().iter().flat_map(|policy| &policy.queues).map(|queue| queue.name.clone()).collect()
+            machine.policy().iter().flat_map(|policy| &policy.queues).map(|queue| queue.name.clone()).collect()
         });
         Ok(CampaignOptions {
             accounts: available.accounts.clone(),

@@ -10,7 +10,7 @@ use jiff::tz::{TimeZone, TimeZoneDatabase};
 use std::collections::BTreeMap;
 use std::fmt;
 use tidegate_model::limits::NAME_BYTES_MAX;
-use tidegate_model::policy::{AI_SKILL, Closed, Policy};
+use tidegate_model::policy::{AI_SKILL, Closed, PolicyView};
 use toml::de::{DeTable, DeValue};
 
 /// The largest file of a form.
@@ -78,7 +78,7 @@ impl Form {
     }
 
     /// Its own warnings, and what does not suit this policy.
-    pub fn findings(&self, policy: Option<&Policy>) -> Vec<Finding> {
+    pub fn findings(&self, policy: Option<PolicyView<'_>>) -> Vec<Finding> {
         let mut checker = Checker { definition: &self.definition, found: self.warnings.clone() };
         if let Some(policy) = policy {
             checker.routes(policy);
@@ -300,7 +300,7 @@ impl Checker<'_> {
         walk.coverage
     }
 
-    fn routes(&mut self, policy: &Policy) {
+    fn routes(&mut self, policy: PolicyView<'_>) {
         let Definition { danger, unfinished, rules, start_in, .. } = self.definition;
         let queue_named = |name: &String| policy.queues.iter().find(|queue| queue.name == *name);
         let unknown_queue = |name: &String| unknown("queue", name, policy.queues.iter().map(|queue| &queue.name));

@@ -58,7 +58,7 @@ impl Filter {
 
     /// The size of the whole roster, and the page by id.
     pub fn page(&self, machine: &Tenant) -> Result<(usize, Vec<(SeatView, AgentView)>), Problem> {
-        let find = |name: &String| machine.base_policy()?.queues.iter().find(|queue| queue.name == *name);
+        let find = |name: &String| machine.policy()?.queues.iter().find(|queue| queue.name == *name);
         let queue =
             self.queue.as_ref().map(|name| find(name).ok_or_else(|| to_problem(Error::UnknownQueue).at("queue"))).transpose()?;
         let mut seats = machine.seats();

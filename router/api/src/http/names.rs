@@ -8,13 +8,14 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, HashMap};
 use tidegate_core::Tenant;
+use tidegate_core::policy::WholePolicy;
 use tidegate_core::policy::nearest;
 use tidegate_http::Problem;
 use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::mask::mask_text;
 use tidegate_model::name::{Level, QueueName, SkillName, symbol, written_symbol};
-use tidegate_model::policy::{AI_SKILL, AgentProfile, Policy};
+use tidegate_model::policy::{AI_SKILL, AgentProfile};
 use tidegate_model::record::built_in_reasons;
 use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
@@ -40,7 +41,7 @@ impl Names {
     /// As [`Self::read`], with the extra skills of these conversations' contacts.
     pub(super) async fn read_with_skills(api: &Api, tenant: TenantId, conversations: Vec<ConversationId>) -> Result<Self, Problem> {
         let names = api.node(tenant).query(tenant, move |machine| {
-            let mut names = machine.base_policy().map(Self::of).unwrap_or_default();
+            let mut names = machine.policy().map(Self::of).unwrap_or_default();
             names.texts.extend(machine.kept_names().map(|(symbol, text)| (symbol, text.to_owned())));
             names.texts.extend(built_in_reasons().map(|reason| (symbol(reason), reason.to_owned())));
             names.skills = conversations.iter().map(|id| (*id, machine.contact_skills(*id))).collect();
@@ -53,7 +54,7 @@ impl Names {
         Ok(names)
     }
 
-    fn of(policy: &Policy) -> Self {
+    fn of(policy: &WholePolicy) -> Self {
         let queues = policy.queues.iter().map(|queue| &queue.name);
         let all = queues
             .chain(policy.classes.iter().map(|class| &class.name))
@@ -132,7 +133,7 @@ pub(super) fn skill_of(text: &str) -> SkillName {
 fn undeclared(machine: &Tenant, skills: &[String]) -> (Vec<String>, Vec<String>) {
     let is_unknown = |name: &&String| *name != AI_SKILL && !machine.declares_skill(skill_of(name));
     let unknown: Vec<String> = skills.iter().filter(is_unknown).cloned().collect();
-    let declared = machine.base_policy().filter(|_| !unknown.is_empty()).map(|policy| policy.skills.clone());
+    let declared = machine.policy().filter(|_| !unknown.is_empty()).map(|policy| policy.skills.clone());
     (unknown, declared.unwrap_or_default())
 }
 
@@ -176,7 +177,7 @@ pub(super) async fn warn_of_agent(api: &Api, tenant: TenantId, profile: &AgentPr
 
 /// The response to a written account, with a warning if the policy has no such queue.
 pub(super) async fn warn_of_account(api: &Api, tenant: TenantId, queue: &str, response: Value) -> Value {
-    let queues = |machine: &Tenant| Some(machine.base_policy()?.queues.iter().map(|queue| queue.name.clone()).collect::<Vec<_>>());
+    let queues = |machine: &Tenant| Some(machine.policy()?.queues.iter().map(|queue| queue.name.clone()).collect::<Vec<_>>());
     let Ok(Some(declared)) = api.node(tenant).query(tenant, queues).await else { return response };
     let meant = written_symbol(queue).unwrap_or_else(|| symbol(queue));
     if queue.is_empty() || declared.iter().any(|name| symbol(name) == meant) {

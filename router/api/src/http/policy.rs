@@ -17,10 +17,11 @@ use serde_json::json;
 use std::collections::HashMap;
 use tidegate_core::OwnerRole;
 use tidegate_core::policy::FileFaults;
+use tidegate_core::policy::WholePolicy;
 use tidegate_http::Problem;
 use tidegate_model::ids::TenantId;
 use tidegate_model::name::QueueName;
-use tidegate_model::policy::{Policy, Queue};
+use tidegate_model::policy::Queue;
 use tidegate_node::node::{ActivateError, IfActive, PolicyText};
 use tidegate_store::auth::Permission;
 use utoipa::ToSchema;
@@ -218,16 +219,16 @@ pub(super) async fn validate(Path(tenant): Path<String>, asked: Asked, body: Bod
     let (tenant, _) = asked.read_at(&tenant, &[])?;
     let text = text(&asked.headers, body).await?;
     let hash = blake3::hash(text.as_bytes()).to_hex().to_string();
-    match tidegate_core::policy::WholePolicy::parse("policy.toml", &text) {
+    match WholePolicy::parse("policy.toml", &text) {
         Err(errors) => Ok(Json(PolicyChecked { valid: false, hash, faults: errors.0.len(), errors: faults(&errors), swap: None })),
         Ok(policy) => {
-            let swap = swap_effect(&asked.api, tenant, policy.base()).await?;
+            let swap = swap_effect(&asked.api, tenant, &policy).await?;
             Ok(Json(PolicyChecked { valid: true, hash, faults: 0, errors: Vec::new(), swap: Some(swap) }))
         }
     }
 }
 
-async fn swap_effect(api: &Api, tenant: TenantId, policy: &Policy) -> Result<SwapEffect, Problem> {
+async fn swap_effect(api: &Api, tenant: TenantId, policy: &WholePolicy) -> Result<SwapEffect, Problem> {
     let named = |queue: &Queue| -> Vec<(QueueName, Vec<String>)> {
         let steps: Vec<String> = queue.steps.iter().map(|s| s.name.clone()).collect();
         core::iter::once(&queue.name).chain(&queue.replaces).map(|name| (QueueName::of(name), steps.clone())).collect()

@@ -17,7 +17,7 @@ impl ReplyLimits {
     pub(super) async fn read(api: &Api, tenant: TenantId) -> Result<Self, Problem> {
         let node = api.node(tenant);
         let found = node.query(tenant, |machine| {
-            let queues = machine.base_policy().into_iter().flat_map(|policy| &policy.queues);
+            let queues = machine.policy().into_iter().flat_map(|policy| &policy.queues);
             let of_queues = queues.filter_map(|queue| Some((QueueName::of(&queue.name), queue.overdue_after?))).collect();
             (of_queues, tidegate_core::internal::mail_accounts(machine))
         });

@@ -474,6 +474,6 @@ pub(super) async fn queues(Path(tenant): Path<String>, asked: Asked) -> Result<J
 
 /// Names of the active policy's queues.
 pub(super) fn names(machine: &tidegate_core::Tenant) -> HashMap<QueueName, String> {
-    let queues = machine.base_policy().map(|policy| policy.queues.as_slice()).unwrap_or_default();
+    let queues = machine.policy().map(|policy| policy.queues.as_slice()).unwrap_or_default();
     queues.iter().map(|queue| (QueueName::of(&queue.name), queue.name.clone())).collect()
 }

@@ -312,7 +312,7 @@ pub(super) async fn tenant(node: &NodeHandle, id: TenantId, until: Instant) -> V
     let view = node.glance(id, until, |machine| {
         (
             (machine.ledger(), u64::from(machine.scheduled())),
-            machine.exit_totals(),
+            machine.ledger().exits,
             machine.pressure(),
             machine.policy_hash(),
             machine.version(),

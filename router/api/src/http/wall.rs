@@ -170,14 +170,14 @@ pub(super) async fn look(api: &Api, only: Option<TenantId>) -> Value {
     for tenant in tenants.iter().filter(|id| only.is_none_or(|only| only == **id)) {
         let node = cells.of(*tenant);
         let question = node.query(*tenant, |machine| {
-            let named = machine.base_policy().into_iter().flat_map(|policy| &policy.classes);
+            let named = machine.policy().into_iter().flat_map(|policy| &policy.classes);
             let named: HashMap<_, _> = named.map(|class| (ClassName::of(&class.name), class.name.clone())).collect();
             let names = super::roster::names(machine);
             (
                 machine.seats(),
                 (names, machine.queues()),
                 machine.ledger(),
-                machine.exit_totals(),
+                machine.ledger().exits,
                 (u64::from(machine.pending()), u64::from(machine.scheduled())),
                 named,
             )

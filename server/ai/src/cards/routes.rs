@@ -216,7 +216,7 @@ impl Cards {
 }
 
 fn queues_of(machine: &Tenant) -> Vec<String> {
-    machine.base_policy().into_iter().flat_map(|policy| &policy.queues).map(|queue| queue.name.clone()).collect()
+    machine.policy().into_iter().flat_map(|policy| &policy.queues).map(|queue| queue.name.clone()).collect()
 }
 
 fn busy() -> Problem {

@@ -230,7 +230,7 @@ impl Behaviour<'_> {
             mean(of(&[Outcome::Busy, Outcome::Failed, Outcome::Invalid, Outcome::Rejected]).map(|(_, ms)| *ms as f64), 1);
         let [busy, no_answer, machine, abandoned] = [Outcome::Busy, Outcome::NoAnswer, Outcome::Machine, Outcome::Abandoned]
             .map(|result| rules.retry_after_s.get(&word(result)).map(|delay_s| seconds((*delay_s).into())));
-        let around = |mean_s: f64| Spread::uniform(seconds(mean_s / 3.0), seconds(mean_s * 5.0 / 3.0));
+        let around = |mean_s: f64| Spread::Uniform { min: seconds(mean_s / 3.0), max: seconds(mean_s * 5.0 / 3.0) };
         Some(simulated::Campaign {
             mode: match settings.mode {
                 Mode::Preview => simulated::Mode::Preview,
@@ -243,15 +243,15 @@ impl Behaviour<'_> {
             busy: share(&[Outcome::Busy, Outcome::Failed]),
             machine: share(&[Outcome::Machine, Outcome::MessageLeft]),
             invalid: share(&[Outcome::Invalid, Outcome::Rejected]),
-            answer_after: around(*answer_after_s)?,
+            answer_after: around(*answer_after_s),
             ring_time: seconds(rules.ring_s.into()),
             fails_after: seconds(fails_after_ms.unwrap_or(FAILS_AFTER_MS) / 1_000.0),
             detection: seconds(*detection_s),
             machine_detection: (*detection_s > 0.0).then(|| seconds(MACHINE_S)),
             // The time runs from the end of the greeting.
             abandon_after: seconds(detection_s.min(GREETING_S) + CONNECT_WITHIN.0 as f64 / 1_000.0),
-            preview: around(self.of.reading_s()),
-            message: around(self.handle_s).filter(|_| !settings.needs_agents()),
+            preview: Some(around(self.of.reading_s())),
+            message: (!settings.needs_agents()).then(|| around(self.handle_s)),
             transfers: if settings.needs_agents() { 0.0 } else { 1.0 },
             attempts_max: rules.attempts_max.min(rules.attempts_per_day) as u8,
             retry_after: simulated::Retries { busy, no_answer, machine, abandoned },

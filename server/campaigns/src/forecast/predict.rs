@@ -148,7 +148,7 @@ fn blend(
     };
     // The pace stands for all calling hours, so the next hour's changes of shift must not enter it.
     let (mut snapshot, queue) = (Snapshot { shifts: Vec::new(), scheduled: None, ..snapshot }, &campaign.queue);
-    if snapshot.policy.base().queues.iter().all(|known| known.name != *queue) {
+    if snapshot.policy.queues.iter().all(|known| known.name != *queue) {
         return Err(Error::refused(text(
             "The campaign's queue no longer exists. Choose another.",
             "此外呼任务的技能组已不存在，请另选一个。",
@@ -158,7 +158,8 @@ fn blend(
     let agents = Assumption::new("agents", stated.agents, (ready as f64, Source::Measured));
     // The reserve of every queue that these agents serve holds them back.
     let served = campaign_queues(&snapshot, campaign);
-    let largest = served.iter().map(|queue| snapshot.policy.outbound_reserve(queue)).max().unwrap_or(0);
+    let largest =
+        served.iter().filter_map(|name| snapshot.policy.queue(name)).map(|queue| queue.outbound_reserve).max().unwrap_or(0);
     let reserve = Assumption::new("outbound_reserve", stated.outbound_reserve, (largest.into(), Source::Policy));
     answer.assumptions.extend([agents, reserve]);
     if ready == 0 && stated.agents.is_none() {
@@ -167,9 +168,10 @@ fn blend(
     }
     if let Some(stated) = stated.outbound_reserve {
         for name in &served {
-            let kept = snapshot.policy.outbound_reserve(name);
+            let Some(settings) = snapshot.policy.queue_mut(name) else { continue };
+            let kept = settings.outbound_reserve;
             let is_replaced = if largest == 0 { name == queue } else { kept == largest };
-            snapshot.policy.set_outbound_reserve(name, if is_replaced { stated } else { kept.min(stated) });
+            settings.outbound_reserve = if is_replaced { stated } else { kept.min(stated) };
         }
     }
     let play = |snapshot: &Snapshot| forecast_campaign(snapshot, agents.value as usize, runs, SEED, goes_on, &measure);

@@ -33,7 +33,7 @@ pub(super) enum Notice {
 pub(super) async fn on_queued(services: &Services, step: &mut Step, queue: QueueName) -> Result<(), StepError> {
     let policy = services.policy(step.tenant()).await?;
     let real = step.at().shifted(services.node.cell().clock_offset_ms());
-    match policy.waits_while_closed.as_ref().and_then(|policy| Closure::of(policy, queue, real)) {
+    match policy.waits_while_closed.as_ref().and_then(|policy| Closure::of(policy.view(), queue, real)) {
         Some(closure) if closure.takes_messages => send(services, step, Notice::Closed(Some(closure))).await,
         _ => Ok(()),
     }
@@ -49,7 +49,7 @@ pub(super) async fn on_ended(services: &Services, step: &mut Step, exit: Exit) -
             let closure = services.node.query(step.tenant(), move |machine| {
                 let own = machine.conversation(conversation)?.account;
                 let account = machine.accounts().into_iter().find(|view| view.account == own)?;
-                Closure::of(machine.base_policy()?, account.queue, real).filter(|closure| !closure.takes_messages)
+                Closure::of(machine.policy()?.view(), account.queue, real).filter(|closure| !closure.takes_messages)
             });
             send(services, step, Notice::Closed(closure.await?)).await
         }
@@ -164,7 +164,7 @@ mod tests {
             ]
             queue = [{{ name = "sales", hours = "china", {sales} }}, {{ name = "weekend", hours = "canada" }}]"#
         );
-        Closure::of(&tidegate_core::policy::parse("policy.toml", &text).expect("a policy"), QueueName::NONE, at)
+        Closure::of(tidegate_core::policy::WholePolicy::parse("policy.toml", &text).expect("a policy").view(), QueueName::NONE, at)
     }
 
     #[test]

@@ -114,7 +114,7 @@ async fn raise(services: &Services, step: &mut Step, view: &ConversationView, ou
     let Some(contact) = view.contact else { return Ok(()) };
     let (queue, class) = (outcome.queue.as_deref().map(QueueName::of), outcome.class.as_deref().map(ClassName::of));
     let is_lower = services.node.query(step.tenant(), move |machine| {
-        let policy = machine.base_policy()?;
+        let policy = machine.policy()?;
         let find = |name: ClassName| policy.classes.iter().find(|one| ClassName::of(&one.name) == name);
         Some(find(class?)?.head_start < find(contact.class)?.head_start)
     });

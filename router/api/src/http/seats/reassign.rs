@@ -21,7 +21,7 @@ pub(super) struct Assignment {
 
 /// The enabled agents who may serve a queue at its last step.
 fn agents_of(machine: &Tenant, queue: QueueName) -> Vec<SeatId> {
-    let queue = machine.base_policy().and_then(|policy| policy.queues.iter().find(|one| QueueName::of(&one.name) == queue));
+    let queue = machine.policy().and_then(|policy| policy.queues.iter().find(|one| QueueName::of(&one.name) == queue));
     let Some(step) = queue.and_then(|queue| queue.steps.last()) else { return Vec::new() };
     let admitted = machine.agents().into_iter().filter(|agent| {
         step.admits(|skill, least| agent.skills.iter().any(|(own, level)| *own == SkillName::of(skill) && *level >= least))

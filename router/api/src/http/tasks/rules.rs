@@ -135,7 +135,7 @@ mod tests {
         let text = format!(
             "name='p'\ndefault_queue='q'\ndefault_class='c'\n[[class]]\nname='c'\n[[queue]]\nname='q'\n[[route]]\nqueue='q'\n{rule}"
         );
-        tidegate_core::policy::parse("policy", &text).expect("a valid policy");
+        tidegate_core::policy::WholePolicy::parse("policy", &text).expect("a valid policy");
         Routing::by(&tidegate_core::policy::routes(&text), attributes.as_object().expect("an object"))
     }
 

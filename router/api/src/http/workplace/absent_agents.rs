@@ -80,7 +80,7 @@ async fn check(api: &Api, tenant: TenantId) -> Result<(), Problem> {
     let Some(extras) = node.policy_extras(tenant).await.filter(|extras| extras.mail.notifies_absent_agents) else { return Ok(()) };
     let language = if extras.mail.is_chinese { Language::Chinese } else { Language::English };
     let limits = ReplyLimits::read(api, tenant).await?;
-    let look = node.query(tenant, |machine| (machine.seats(), machine.base_policy().map(OpeningHours::of).unwrap_or_default()));
+    let look = node.query(tenant, |machine| (machine.seats(), machine.policy().map(OpeningHours::of).unwrap_or_default()));
     let (seats, hours) = look.await.map_err(port)?;
     for (user, seat) in api.people().agents_with_address(tenant).await.map_err(to_problem)? {
         let is_absent = seats.iter().any(|view| view.seat == seat && view.presence == Presence::SignedOut);

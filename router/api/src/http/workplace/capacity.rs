@@ -18,7 +18,7 @@ pub(in crate::http) struct Staffing {
 
 /// O(ready agents × queues).
 pub(in crate::http) fn staffing(machine: &Tenant) -> HashMap<QueueName, Staffing> {
-    let queues = machine.base_policy().into_iter().flat_map(|policy| &policy.queues);
+    let queues = machine.policy().into_iter().flat_map(|policy| &policy.queues);
     let queues: Vec<_> = queues.map(|queue| (QueueName::of(&queue.name), queue)).collect();
     let mut all = HashMap::<QueueName, Staffing>::new();
     for seat in machine.seats().iter().filter(|seat| is_ready(seat)) {

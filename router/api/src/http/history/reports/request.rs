@@ -116,7 +116,7 @@ impl Request {
 
     /// The opening hours of the active policy.
     pub(crate) async fn hours(&self, asked: &Asked) -> Result<OpeningHours, Problem> {
-        let hours = asked.api.node(self.tenant).query(self.tenant, |machine| machine.base_policy().map(OpeningHours::of));
+        let hours = asked.api.node(self.tenant).query(self.tenant, |machine| machine.policy().map(OpeningHours::of));
         Ok(hours.await.map_err(|error| Problem::of_port(&error))?.unwrap_or_default())
     }
 
