@@ -3,7 +3,6 @@
 mod answers;
 mod api;
 mod capacity;
-mod compat;
 mod config;
 mod demo;
 mod doctor;

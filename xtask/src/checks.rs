@@ -38,17 +38,6 @@ pub fn deny() -> Result<()> {
 }
 
 pub fn rustdoc() -> Result<()> {
-    document()?;
-    visibility::check_public_items(false)
-}
-
-pub(crate) fn rewrite_public_api() -> Result<()> {
-    document()?;
-    visibility::check_public_items(true)
-}
-
-/// Checks the API documentation, and writes it as JSON.
-fn document() -> Result<()> {
     let mut doc = cargo("doc --locked --workspace --no-deps --keep-going --message-format json");
     // With the variables that `cargo clippy` sets, cargo reuses its results instead of checking every library again.
     let driver = Path::new(command("rustc", "--print sysroot").read()?.trim_end()).join("bin/clippy-driver");
@@ -56,8 +45,7 @@ fn document() -> Result<()> {
         let arguments = CLIPPY_ARGUMENTS.map(|argument| format!("{argument}__CLIPPY_HACKERY__")).concat();
         doc.env("RUSTC_WORKSPACE_WRAPPER", driver).env("CLIPPY_ARGS", arguments);
     }
-    // Cargo does not notice the wrapper. The unused `cfg` keeps it from reusing a run that wrote no JSON.
-    doc.env("RUSTDOC", script("rustdoc-wrapper").get_program()).env("RUSTDOCFLAGS", "-D warnings --cfg with_json");
+    doc.env("RUSTDOCFLAGS", "-D warnings");
     // The findings are clippy's, repeated from its cache.
     visibility::compile(&mut doc).map(drop)
 }

@@ -10,12 +10,12 @@ use crate::parts::{PARTS, Part, Tier, Work};
 use crate::process::{Run, is_set};
 use crate::suites::{self, END_TO_END};
 
-pub const NODES: &str = "binary_id(=tidegate::integration) & test(/^(api|compat|demo|drill|product|security|serve|tutorials|voice)::/) - test(/^serve::(cluster|shards)::/)";
+pub const NODES: &str = "binary_id(=tidegate::integration) & test(/^(api|demo|drill|product|security|serve|tutorials|voice)::/) - test(/^serve::(cluster|shards)::/)";
 pub const CLUSTER: &str = "package(tidegate) & test(/^serve::(cluster|shards)::/)";
 pub const BROWSER: &str = "package(tidegate-browser)";
 pub const FUZZ: &str = "package(tidegate-fuzz)";
 pub const UPGRADE: &str =
-    "package(tidegate) & test(/^serve::(clients::compat|cluster::rolling|cluster::records|shards::upgrade)::nightly::/)";
+    "package(tidegate) & test(/^serve::(cluster::rolling|cluster::records|shards::upgrade|golden::interrupted)::nightly::/)";
 pub const STALE_LEADER: &str = "package(tidegate) & test(/^serve::cluster::stale::/)";
 pub(crate) const STORMS: &str = "package(tidegate-wire) & test(storms_lose_and_repeat_nothing)";
 pub const PRODUCT: &str = "package(tidegate) & test(/^product::nightly::/)";

@@ -35,7 +35,6 @@ use options::Options;
 const USAGE: &str = "\
 usage: ./verify [--install] [--quick | (--nightly | --full) [--again] [--crate CRATE]...] [--within MINUTES] [--list] [PART...]
        cargo xtask test CRATE [NEXTEST ARGUMENT...]
-       cargo xtask public-api    (rewrites the reviewed list of public Rust items)
 
   (no option)        everything that must hold for every commit
   --install          first install the missing Debian packages, as root or with sudo; without it, their tests are skipped
@@ -68,7 +67,6 @@ fn dispatch(arguments: &[&str]) -> Result<ExitCode> {
     match arguments {
         _ if arguments.iter().take(2).any(|argument| ["--help", "-h"].contains(argument)) => println!("{USAGE}"),
         ["test", package, rest @ ..] => suites::one_crate(package, rest)?,
-        ["public-api"] => checks::rewrite_public_api()?,
         ["provide", variables @ ..] => peers::provide(variables)?,
         ["measure-part", name] => return timing::measure(process::command(process::own_program(), "run-part").arg(name)),
         ["run-part", name] => system::skip_if_missing(parts::find(name).context("no such part")?.run())?,

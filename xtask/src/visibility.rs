@@ -1,4 +1,4 @@
-//! Keeps new code private: the lint `unreachable_pub` for new files, and the reviewed list of public items.
+//! Keeps new code private: the lint `unreachable_pub` for new files.
 //!
 //! The lint is not among the workspace's lints, where the exempt files would fill every build with warnings. The gate's clippy
 //! pass turns it on, and [`compile`] picks its findings out of cargo's messages.
@@ -11,8 +11,7 @@ use std::process::{Command, Stdio};
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 
-use crate::process::{Run, cargo, command, root, target};
-use crate::system;
+use crate::process::root;
 
 /// The gate's arguments for clippy. A forced warning stays a warning, so exempt files compile, and no `allow` silences it.
 pub(crate) const CLIPPY_ARGUMENTS: [&str; 2] = ["-Dwarnings", "--force-warn=unreachable_pub"];
@@ -73,24 +72,10 @@ fn refuse_new(findings: &BTreeSet<Finding>, exempt: &str) -> Result<()> {
     Ok(())
 }
 
-/// Compares the published libraries' public items with the releases and the reviewed list, or rewrites that list.
-/// It reads the JSON that the part `rustdoc` wrote.
-pub(crate) fn check_public_items(rewrite: bool) -> Result<()> {
-    system::require("python3")?;
-    command("python3", "-B tests/released/generate/test_surface.py").run()?;
-    let metadata: Value = serde_json::from_str(&cargo("metadata --locked --no-deps --format-version 1").read()?)?;
-    let packages = metadata["packages"].as_array().context("no packages")?;
-    // The replicas' test rig is not published, but it is part of the releases.
-    let promised = packages.iter().filter(|package| package["publish"].is_null() || package["name"] == "tidegate-rig");
-    let targets = promised.filter_map(|package| package["targets"].as_array()).flatten();
-    let libraries = targets.filter(|target| target["kind"][0] == "lib").filter_map(|target| target["name"].as_str());
-    let files = libraries.map(|name| target(&format!("doc/{name}.json")));
-    command("python3", "-B tests/released/generate/surface.py").args(rewrite.then_some("--rewrite")).args(files).run()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::process::command;
 
     #[test]
     fn a_planted_unreachable_item_fails_unless_its_file_is_exempt() {

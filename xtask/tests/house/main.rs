@@ -18,6 +18,7 @@ mod fuzzing;
 mod manifests;
 mod metrics;
 mod modules;
+mod names;
 mod packages;
 mod sources;
 mod text;

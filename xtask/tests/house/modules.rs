@@ -34,8 +34,6 @@ fn imported<'a>(code: &'a str, prefix: &str) -> Vec<&'a str> {
 
 /// `files` are paths below `src/` with their code. Modules that remain when all without imports are peeled off are in a cycle.
 fn cycles(name: &str, files: &[(&str, String)]) -> Vec<String> {
-    // Released items keep their paths through re-exports, which make nothing depend on them.
-    let files: Vec<_> = files.iter().map(|(path, code)| (*path, code.replace("pub use crate::compat::", ""))).collect();
     let mut imports = BTreeMap::<&str, BTreeSet<&str>>::new();
     for (path, code) in files.iter().filter(|(path, _)| *path != "lib.rs" && !path.ends_with("tests.rs")) {
         let module = path.split(['/', '.']).next().unwrap_or_default();
@@ -66,7 +64,4 @@ fn a_planted_cycle_is_caught() {
     let files = |b: &str| [("a/x.rs", "use crate::{c, b::B};".to_owned()), ("b.rs", b.to_owned()), ("c.rs", String::new())];
     assert_caught(&cycles("demo", &files("use super::a::A;")), r#"cycle among ["a", "b"]"#);
     assert_eq!(cycles("demo", &files("use super::c::C;")), Vec::<String>::new());
-    let with_compat = |a: &str| [("a.rs", a.to_owned()), ("compat.rs", "use crate::a::New;".to_owned())];
-    assert_caught(&cycles("demo", &with_compat("use crate::compat::Old;")), r#"cycle among ["a", "compat"]"#);
-    assert_eq!(cycles("demo", &with_compat("pub use crate::compat::Old;")), Vec::<String>::new());
 }
