@@ -6,6 +6,7 @@ mod capacity;
 mod config;
 mod demo;
 mod doctor;
+mod documented;
 mod drill;
 mod exchange;
 mod forecast;
