@@ -10,9 +10,11 @@ mod bucket;
 pub(super) mod deployment;
 mod documents;
 pub(super) mod fixed_date;
+mod interrupted;
 mod protocol;
 mod read_back;
 mod record;
+mod records;
 mod shards;
 mod tool_writes;
 

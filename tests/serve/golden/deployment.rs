@@ -18,7 +18,7 @@ use tidegate_channels::client::{NewVisitor, WebClient, open_session};
 use tidegate_channels::wechat::crypto::Key;
 use tidegate_channels::wechat::standin::{self, Standin};
 use tidegate_harness::http::Request;
-use tidegate_harness::lease_ports;
+use tidegate_harness::{lease_address, lease_ports};
 use tokio::time::sleep;
 
 pub const ADMIN_TOKEN: &str = "golden-data-admin-token-for-tests-only";
@@ -68,6 +68,14 @@ pub fn output(command: &mut Command) -> String {
     let output = command.output().unwrap_or_else(|error| panic!("{command:?}: {error}"));
     assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).expect("UTF-8")
+}
+
+/// Compiles a C file beside this one into a library for `LD_PRELOAD`.
+pub(super) fn build_library(name: &str) -> tempfile::TempPath {
+    let library = tempfile::NamedTempFile::new().expect("a temporary file").into_temp_path();
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/serve/golden").join(name);
+    output(Command::new("cc").args(["-shared", "-fPIC"]).arg(source).arg("-o").arg(&library));
+    library
 }
 
 /// Serves a mock on a free port, and returns its URL.
@@ -127,12 +135,7 @@ impl Deployment {
     /// Sets the wall clock of the WeCom mock and of processes that start from now on.
     pub fn set_clock(&mut self, unix_s: i64) {
         self.clock_shift_s.store(unix_s - system_clock()().cast_signed(), Ordering::Relaxed);
-        self.clock_library.get_or_insert_with(|| {
-            let library = tempfile::NamedTempFile::new().expect("a temporary file").into_temp_path();
-            let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/serve/golden/clock.c");
-            output(Command::new("cc").args(["-shared", "-fPIC", source, "-o"]).arg(&library));
-            library
-        });
+        self.clock_library.get_or_insert_with(|| build_library("clock.c"));
     }
 
     fn command(&self) -> Command {
@@ -154,21 +157,27 @@ impl Deployment {
         serde_json::Deserializer::from_str(&self.run(arguments)).into_iter::<Value>().map(|value| value.expect("JSON")).collect()
     }
 
+    /// The command that serves as the node `name`, with its API at `listen`. The cluster's nodes have the ports from `first_port` on.
+    pub(super) fn serve(&self, name: &str, listen: &str, first_port: u16) -> Command {
+        let file = self.dir().join(format!("{name}.toml"));
+        let mut ports = first_port..;
+        let readdress = |line: &str| match line.split_once(" = ") {
+            Some(("api", _)) => format!("api = \"{}\"\n", self.wecom_url),
+            Some(("address", _)) => format!("address = \"127.0.0.1:{}\"\n", ports.next().expect("a port")),
+            _ => format!("{line}\n"),
+        };
+        let text: String = std::fs::read_to_string(&file).expect("a configuration").lines().map(readdress).collect();
+        std::fs::write(&file, text).expect("written");
+        let mut command = self.command();
+        command.args(Serve::at(Path::new(name), listen).arg("-c").arg(file).command.get_args());
+        command
+    }
+
     /// Starts all nodes on fresh ports and waits until each of them serves.
     pub async fn start(&mut self) {
         let first_port = lease_ports(3);
         let start = |name: &String| {
-            let file = self.dir().join(format!("{name}.toml"));
-            let mut ports = first_port..;
-            let readdress = |line: &str| match line.split_once(" = ") {
-                Some(("api", _)) => format!("api = \"{}\"\n", self.wecom_url),
-                Some(("address", _)) => format!("address = \"127.0.0.1:{}\"\n", ports.next().expect("a port")),
-                _ => format!("{line}\n"),
-            };
-            let text: String = std::fs::read_to_string(&file).expect("a configuration").lines().map(readdress).collect();
-            std::fs::write(&file, text).expect("written");
-            let mut command = self.command();
-            command.args(Serve::on(Path::new(name)).arg("-c").arg(file).command.get_args());
+            let command = self.serve(name, &lease_address(), first_port);
             // The first start of a cluster's node waits for the others.
             std::thread::spawn(move || Serve { command }.start())
         };

@@ -14,10 +14,10 @@ use std::process::Command;
 use tidegate_channels::client::DeskClient;
 
 pub const WEBHOOK: &str = "/v1/tenants/1/webhooks/1";
-const FORMAT_1: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-1");
-const FORMAT_2: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-2");
-const FORMAT_3: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-3");
-const FORMAT_4: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-4");
+pub(super) const FORMAT_1: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-1");
+pub(super) const FORMAT_2: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-2");
+pub(super) const FORMAT_3: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-3");
+pub(super) const FORMAT_4: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/format-4");
 
 /// What the recording binary said about its data.
 #[derive(Default, Serialize, Deserialize)]
@@ -134,9 +134,15 @@ pub async fn read_back(dir: &Path, name: &str) {
 
 /// Adds empty nodes if fewer than `nodes` were recorded.
 async fn read_back_on(dir: &Path, name: &str, nodes: usize) {
+    let (site, recording) = unpack(dir, name, nodes).await;
+    assert_whole(site, &recording).await;
+}
+
+/// The recorded directories, which the offline commands read as they did. No node runs yet.
+pub(super) async fn unpack(dir: &Path, name: &str, nodes: usize) -> (Deployment, Recording) {
     let json = std::fs::read(dir.join(format!("{name}.json"))).expect("a recording");
     let recording: Recording = serde_json::from_slice(&json).expect("JSON");
-    let mut site = Deployment::new(env!("CARGO_BIN_EXE_tidegate").into(), recording.audit.len().max(nodes)).await;
+    let site = Deployment::new(env!("CARGO_BIN_EXE_tidegate").into(), recording.audit.len().max(nodes)).await;
     let archive = dir.join(format!("{name}.tar.gz"));
     output(Command::new("tar").args(["--no-same-owner", "--touch", "-xzf"]).arg(archive).arg("-C").arg(site.dir()));
     for (command, recorded) in &recording.commands {
@@ -157,16 +163,20 @@ async fn read_back_on(dir: &Path, name: &str, nodes: usize) {
     }
     // The mock numbers its messages from 1 again, and the node would drop a recorded id as a duplicate.
     while site.wecom.world().fresh() < 1_000 {}
+    (site, recording)
+}
 
+/// Starts the nodes, compares everything with the recording, and goes on serving.
+pub(super) async fn assert_whole(mut site: Deployment, recording: &Recording) {
     site.start().await;
     // First, because the claim is released if its agent stays away.
     let mut lin = site.nodes[0].desk("Lin").await;
     for at in 0..site.nodes.len() {
-        compare(&site, at, &recording).await;
+        compare(&site, at, recording).await;
     }
-    resume_the_webhook(&site, &recording).await;
-    resume_wecom(&site, &mut lin, &recording).await;
-    keep_serving(&site, &mut lin, &recording).await;
+    resume_the_webhook(&site, recording).await;
+    resume_wecom(&site, &mut lin, recording).await;
+    keep_serving(&site, &mut lin, recording).await;
     for node in 1..=site.nodes.len() {
         let drafts = || std::fs::read_to_string(site.dir().join(format!("node{node}/drafts/judged.jsonl"))).unwrap_or_default();
         crate::support::sip::until("encrypted drafts", || {

@@ -1,4 +1,4 @@
-//! Rules about documents: every relative link and anchor resolves.
+//! Rules about documents: every relative link and anchor resolves, and the manual names no earlier release.
 //!
 //! Links are read from Markdown outside code fences and code spans; anchors follow GitHub's rule for headings. Links to
 //! other hosts are not followed: the check needs no network.
@@ -114,6 +114,46 @@ fn links(tree: &Tree) -> Vec<String> {
         }
     }
     violations
+}
+
+/// The released versions, each with its commit.
+const RELEASES: [(&str, &str); 4] = [("0.1", "bff9ba36"), ("0.2", "101e0dad"), ("0.3", "d714a788"), ("0.4", "4d89c704")];
+/// How prose tells a version from any other number.
+const BEFORE_A_VERSION: [&str; 5] = ["release ", "releases before ", "releases up to ", "node of ", "nodes of "];
+const AFTER_A_VERSION: [&str; 5] = [" or later", " and earlier", " 版", " 或更高", " 及更早"];
+
+fn names_a_release(line: &str) -> bool {
+    let line = line.to_lowercase();
+    RELEASES.iter().any(|(version, commit)| {
+        line.contains(commit)
+            || BEFORE_A_VERSION.iter().any(|words| line.contains(&format!("{words}{version}")))
+            || AFTER_A_VERSION.iter().any(|words| line.contains(&format!("{version}{words}")))
+    })
+}
+
+fn earlier_releases(tree: &Tree) -> Vec<String> {
+    let may_name_one = |path: &str| path == "CHANGELOG.md" || path.starts_with("docs/operating/upgrade.");
+    let mut violations = Vec::new();
+    for file in tree.ending(".md").filter(|file| !may_name_one(&file.path)) {
+        let lines = prose(&file.text).filter(|(_, text)| names_a_release(text));
+        violations.extend(lines.map(|(line, _)| format!("{}:{line}: names an earlier release: move it to the changelog", file.path)));
+    }
+    violations
+}
+
+#[test]
+fn the_manual_names_no_earlier_release() {
+    assert_clean("earlier releases", &earlier_releases(&Tree::load()));
+}
+
+#[test]
+fn planted_releases_are_caught() {
+    let at = |path: &str, text: &str| earlier_releases(&Tree::planted(&[(path, text)]));
+    for text in ["Release 0.3 ignores it.", "It needs 0.2 or later.", "不能回退到 0.3 版。", "Measured at `d714a788`."] {
+        assert_caught(&at("docs/A.md", text), "docs/A.md:1: names an earlier release");
+        assert_clean("the upgrade page", &at("docs/operating/upgrade.zh.md", text));
+    }
+    assert_clean("a number", &at("docs/A.md", "It takes 0.3 s."));
 }
 
 #[test]
