@@ -15,6 +15,7 @@ mod protocol;
 mod read_back;
 mod record;
 mod records;
+mod renamed;
 mod shards;
 mod tool_writes;
 

@@ -5,6 +5,7 @@
 use super::deployment::{ADMIN_TOKEN, Deployment};
 use super::fixed_date::{pack, read_json, recorder, stored, unpack, write};
 use super::read_back::matches;
+use super::renamed::in_todays_form;
 use crate::serve::ai::heard;
 use crate::serve::talk::soon;
 use crate::serve::workplace::{PASSWORD, accept, ask, get, ok, text};
@@ -215,7 +216,8 @@ async fn read(archive: &Path) {
     assert!(kinds.is_superset(&KINDS.into()), "{kinds:?}");
     let recorded = read_json(&site, "recorded.json");
     for (path, response) in recorded["responses"].as_object().expect("the responses") {
-        site.read(0, &format!("/v1/{}", path.replace('~', "tenants/1")), |now| matches(response, now)).await;
+        let expected = in_todays_form(path, response);
+        site.read(0, &format!("/v1/{}", path.replace('~', "tenants/1")), |now| matches(&expected, now)).await;
     }
     let node = &site.nodes[0];
     assert_eq!(get(node, &text(&recorded["desk"]), "auth/me")["name"], "Lin");

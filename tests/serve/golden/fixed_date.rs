@@ -4,6 +4,7 @@
 
 use super::deployment::{ADMIN_TOKEN, Deployment, output};
 use super::read_back::matches;
+use super::renamed::in_todays_form;
 use crate::serve::talk::{meet, page_items, soon, take};
 use crate::serve::workplace::{PASSWORD, accept, ask, get, invite, ok, sign_in, text};
 use serde_json::{Map, Value, json};
@@ -81,8 +82,9 @@ pub(crate) async fn note_responses(site: &Deployment, paths: &[&str]) {
 /// Every node gives the responses of [`note_responses`].
 pub(crate) async fn compare_responses(site: &Deployment) {
     for (path, recorded) in read_json(site, "responses.json").as_object().expect("the responses") {
+        let expected = in_todays_form(path, recorded);
         for at in 0..site.nodes.len() {
-            site.read(at, path, |actual| matches(recorded, actual)).await;
+            site.read(at, path, |actual| matches(&expected, actual)).await;
         }
     }
 }

@@ -136,7 +136,8 @@ fn earlier_releases(tree: &Tree) -> Vec<String> {
     let mut violations = Vec::new();
     for file in tree.ending(".md").filter(|file| !may_name_one(&file.path)) {
         let lines = prose(&file.text).filter(|(_, text)| names_a_release(text));
-        violations.extend(lines.map(|(line, _)| format!("{}:{line}: names an earlier release: move it to the changelog", file.path)));
+        violations
+            .extend(lines.map(|(line, _)| format!("{}:{line}: names an earlier release: move it to the changelog", file.path)));
     }
     violations
 }
