@@ -1,7 +1,8 @@
 """Turns a tree's generated references into facts, and finds those that a program of an earlier tree would miss.
 
-A fact is a subject and a statement about it. A plain fact is a promise, and must stay. A statement that starts with `!` is a burden on
-the program, such as a required field: it may go, but a subject that was there may not gain one. Prose and numeric limits are ignored.
+A fact is a subject and a statement about it. A plain fact is a promise, and must stay. A statement that starts with `!` is a
+burden on the program, such as a required field: it may go, but a subject that was there may not gain one. Prose and numeric limits
+are ignored.
 """
 
 import json

@@ -1,4 +1,4 @@
-"""The last release's manual, examples and guide tests, unpacked from their archive, and what today's tree no longer shows of them."""
+"""The last release's manual, examples and guide tests, from their archive, and what today's tree no longer shows of them."""
 
 import re
 import subprocess
@@ -10,7 +10,14 @@ import manual
 DIRECTORY = manual.ROOT / "tests/documented"
 VERSION = "0.4.0"
 # Installing uses a release's own files, so `start/install` holds no program.
-PAGES = ["README*.md", "examples/**/*.md", "docs/start/[!i]*.md", "docs/guides/**/*.md", "docs/operating/*.md", "docs/reference/**/*.md"]
+PAGES = [
+    "README*.md",
+    "examples/**/*.md",
+    "docs/start/[!i]*.md",
+    "docs/guides/**/*.md",
+    "docs/operating/*.md",
+    "docs/reference/**/*.md",
+]
 # The guide tests also use files that the archive lacks, such as golden data. Only these directories take none from today's tree.
 FROZEN = {"docs", "examples", "guides"}
 

@@ -57,7 +57,9 @@ def run_guides(root, pages, transcripts, markers, tmp_path_factory):
     files = tmp_path_factory.mktemp("guides")
     files.chmod(0o755)
     environment = os.environ | {"TIDEGATE_PAGES": " ".join(pages), "TIDEGATE_TRANSCRIPTS": " ".join(transcripts)}
-    done = subprocess.run([*command, "--basetemp", files / "t"], cwd=root / "tests/guides", env=environment, capture_output=True, text=True)
+    done = subprocess.run(
+        [*command, "--basetemp", files / "t"], cwd=root / "tests/guides", env=environment, capture_output=True, text=True
+    )
     assert done.returncode in (0, NO_TESTS_SELECTED), f"{done.stdout}{done.stderr}\n{ADVICE}"
     if "SKIPPED" in done.stdout:
         pytest.skip(done.stdout.partition("SKIPPED")[2].splitlines()[0])

@@ -77,7 +77,7 @@ fn a_task_that_version_10_counted_as_missed_stays_missed() {
     unpack(10, dir.path());
     assert_eq!(replay(dir.path())["tenants"][0]["exits"]["missed"], 1);
     let node = Serve::on(dir.path()).start();
-    let missed = || node.get("/v1/tenants/1/history?outcome=missed").json();
+    let missed = || node.get("/v1/tenants/1/history?exit=missed").json();
     let page = until("the history", || Some(missed()).filter(|page| page["current"] == true));
     assert_eq!(page["contacts"].as_array().map(Vec::len), Some(1), "{page}");
 }

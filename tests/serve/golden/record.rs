@@ -18,7 +18,7 @@ const MARCH_2021: i64 = 1_614_556_800;
 const DECEMBER_2099: i64 = 4_099_766_400;
 const DAY_S: i64 = 86_400;
 /// Response fields that depend on when they are read.
-const VOLATILE: [&str; 5] = ["head", "lag_entries", "last_used_ms", "next", "overdue"];
+const VOLATILE: [&str; 6] = ["head", "lag_entries", "last_used_ms", "next", "next_cursor", "overdue"];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_new_recording_of_one_node_reads_back() {
