@@ -235,7 +235,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("tidegate-sim", &["tidegate-core", "tidegate-journal", "tidegate-matcher", "tidegate-model", "tidegate-outcomes"]),
     ("tidegate-plan", &["tidegate-core", "tidegate-model", "tidegate-sim"]),
-    ("tidegate-exchange", &["tidegate-sim"]),
+    ("tidegate-exchange", &["tidegate-model", "tidegate-sim"]),
     ("tidegate-report", &["tidegate-plan", "tidegate-sim"]),
     (
         "tidegate-workforce",
@@ -271,6 +271,8 @@ const ALLOWED_IN_TESTS: &[(&str, &[&str])] = &[
         ],
     ),
     ("tidegate-channels", &["tidegate-email", "tidegate-harness", "tidegate-voice"]),
+    ("tidegate-core", &["tidegate-harness"]),
+    ("tidegate-cell", &["tidegate-harness"]),
     ("tidegate-rig", &["tidegate-harness"]),
     ("tidegate-sim", &["tidegate-harness"]),
     ("tidegate-plan", &["tidegate-harness"]),
