@@ -3,10 +3,10 @@
 mod answers;
 mod api;
 mod capacity;
-mod compat;
 mod config;
 mod demo;
 mod doctor;
+mod documented;
 mod drill;
 mod exchange;
 mod forecast;
