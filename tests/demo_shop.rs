@@ -125,7 +125,7 @@ async fn the_shop_has_a_past_a_surge_and_a_seat_for_the_viewer() {
     // Tickets have no account. Those of the sale belong to yesterday in the first hour of a day.
     assert_eq!(list(&report, "rows").iter().filter(|row| row["account_id"] != 0).count(), 14 * 4);
     let range = format!("from={0}&to={0}&channel=wechat", day(10));
-    let found = shop.ask("GET", &format!("history?{range}&items=true&max=100"), "");
+    let found = shop.ask("GET", &format!("history?{range}&items=true&limit=100"), "");
     assert_eq!(shop.ask("GET", &format!("reports/queues?{range}"), "")["total"]["contacts"], list(&found, "contacts").len());
     assert!(found.to_string().contains("That solved it"), "{found}");
 

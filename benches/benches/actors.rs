@@ -19,8 +19,8 @@ use tidegate_model::output::{Item, Output};
 use tidegate_model::policy::{AccountProfile, Delivery};
 use tidegate_model::port::{Egress, Ingress, Watch};
 use tidegate_model::time::Timestamp;
+use tidegate_router::actors::LiveConfig;
 use tidegate_router::cell::{CellConfig, CellSink, MemoryLog};
-use tidegate_router::live::LiveConfig;
 use tidegate_router::node::{Node, NodeConfig, NodeHandle, PolicyText, TenantConfig};
 use tokio::sync::Notify;
 

@@ -29,9 +29,9 @@ use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Requirement
 use tidegate_model::port::{BoxFuture, OpenOffer, PortError};
 use tidegate_model::wire::{Request, Service, ServiceId, Wire, WireError};
 use tidegate_model::{AccountId, CellId, CommandId, ConversationId, CustomerId, EventId, Level, Millis, NodeId, SeatId, TenantId};
+use tidegate_router::actors::LiveConfig;
 use tidegate_router::cell::CellConfig;
 use tidegate_router::cluster::{Cluster, ClusterConfig, Transport};
-use tidegate_router::live::LiveConfig;
 use tidegate_router::node::{Cells, Node, NodeConfig, NodeHandle, PolicyText, TenantConfig};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until};

@@ -175,7 +175,7 @@ class Customer:
                 raise RuntimeError(f"the AI agent did not reply to {messages}")
             after = page["n"]
             has_reply |= any(item["kind"] in ("agent", "ai", "transferred", "ended") for item in page["items"])
-        path = f"/v1/tenants/1/conversations/{self.conversation}/transcript?after={self.seen}&max=1000"
+        path = f"/v1/tenants/1/conversations/{self.conversation}/messages?after={self.seen}&limit=1000"
         items: list[dict[str, Any]] = json.loads(self.node.call(path, TOKEN))["items"]
         self.seen = items[-1]["n"]
         return items

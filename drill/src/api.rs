@@ -177,14 +177,14 @@ impl Target {
 
     /// Ends what an interrupted drill left open, and activates the script's policy with the plans of its periods off.
     pub(crate) async fn reset(&self, script: &Script) -> Result<(), Error> {
-        let mut query = String::new();
+        let mut query = "?limit=100".to_owned();
         loop {
             let page = self.expect("GET", &format!("contacts{query}"), "", RETRY_MAX).await?;
             for contact in page["contacts"].as_array().into_iter().flatten() {
                 self.leave(contact["conversation"].as_str().unwrap_or_default()).await?;
             }
-            let Some(next) = page["next"].as_str() else { break };
-            query = format!("?after={next}");
+            let Some(next) = page["next_cursor"].as_str() else { break };
+            query = format!("?limit=100&cursor={next}");
         }
         self.expect("PUT", "policy", &script.policy, RETRY_MAX).await?;
         let plans: BTreeSet<&str> = script.scenario().peak_periods.iter().map(|period| period.name.as_str()).collect();

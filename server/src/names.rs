@@ -18,7 +18,6 @@ use tidegate_history::History;
 use tidegate_model::codec::{self, Precedence};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::output::{Moved, Outcome, Output};
-use tidegate_model::policy::Policy;
 use tidegate_model::{Seq, TenantId, Timestamp};
 use tidegate_router::cell::{Follower, Step};
 use tidegate_router::node::{Cells, NodeHandle};
@@ -122,7 +121,7 @@ impl Names {
     async fn read(&self, node: &NodeHandle, tenant: TenantId) -> Option<()> {
         let question = |machine: &Tenant| -> Vec<String> {
             let undeclared = machine.kept_names().map(|(_, text)| text.to_owned());
-            machine.base_policy().into_iter().flat_map(declared_in).cloned().chain(undeclared).collect()
+            machine.policy().into_iter().flat_map(declared_in).cloned().chain(undeclared).collect()
         };
         let (mut names, timelines) = node.query(tenant, move |machine| (question(machine), ai_timelines(machine))).await.ok()?;
         set_ai_timelines(&self.table, tenant, timelines);
@@ -144,10 +143,7 @@ impl Names {
     fn learn_from(&self, tenant: TenantId, entry: &[u8]) {
         match codec::decode(entry).map(|entry| entry.input) {
             Ok(Input::Admin(Admin::Policy { plan, .. })) => {
-                WholePolicy::decode(plan)
-                    .iter()
-                    .flat_map(|policy| declared_in(policy.base()))
-                    .for_each(|name| self.table.learn(name));
+                WholePolicy::decode(plan).iter().flat_map(declared_in).for_each(|name| self.table.learn(name));
             }
             Ok(Input::Admin(Admin::Names { names })) => {
                 names.split(|byte| *byte == 0xff).for_each(|name| self.table.learn(&String::from_utf8_lossy(name)));
@@ -194,7 +190,7 @@ fn residents(cells: &Cells) -> Vec<TenantId> {
 }
 
 /// The names of a policy that people read in offers and transcripts.
-fn declared_in(policy: &Policy) -> impl Iterator<Item = &String> {
+fn declared_in(policy: &WholePolicy) -> impl Iterator<Item = &String> {
     let (queues, classes) = (policy.queues.iter().map(|queue| &queue.name), policy.classes.iter().map(|class| &class.name));
     let (tickets, refusals) = (policy.orders.iter().map(|kind| &kind.name), policy.refusals.iter().map(|rule| &rule.reason));
     queues.chain(classes).chain(&policy.skills).chain(tickets).chain(refusals)

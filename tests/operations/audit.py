@@ -110,7 +110,7 @@ def check_transcripts(world: World, tenant: Tenant, patience_s: float) -> None:
     for message in list(tenant.ledger.messages):
         conversations[message.conversation].append(message)
     for conversation, messages in conversations.items():
-        read = partial(tenant.client().get, f"{tenant.path}/conversations/{conversation}/messages?max=1000")
+        read = partial(tenant.client().get, f"{tenant.path}/conversations/{conversation}/messages?limit=1000")
         answer = poll(read, lambda answer: not checks.admits_a_gap(answer), patience_s)
         world.record(checks.transcript(tenant.ledger, conversation, messages, answer))
         if patience_s and checks.admits_a_gap(answer):
@@ -127,13 +127,13 @@ def history_faults(tenant: Tenant, contacts: list[Contact]) -> Iterable[Fault]:
     rows: list[Json] = []
     after = ""
     while True:
-        answer = tenant.client().get(f"{tenant.path}/history?max=1000&{days()}{after}")
+        answer = tenant.client().get(f"{tenant.path}/history?limit=1000&{days()}{after}")
         if not answer.is_ok:
             return [Fault("no history", f"tenant {tenant.number}: {answer}")]
         rows += answer.body["contacts"]
-        if not answer.body["next"]:
+        if not answer.body["next_cursor"]:
             return checks.history(tenant.ledger, contacts, ends, rows)
-        after = f"&after={answer.body['next']}"
+        after = f"&cursor={answer.body['next_cursor']}"
 
 
 def report_faults(tenant: Tenant, contacts: list[Contact]) -> Iterable[Fault]:

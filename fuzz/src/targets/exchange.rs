@@ -5,12 +5,11 @@
 //! refused, and what it meant before it means after.
 
 use std::io::{Cursor, Read, Write};
-use tidegate_exchange::book::graft::with_sheets;
 use tidegate_exchange::book::plan::{Planned, scenario};
-use tidegate_exchange::book::table::{Field, Look, Table};
 use tidegate_exchange::columns::{Columns, MAGIC, write_table};
 use tidegate_exchange::dialect::Dialect;
 use tidegate_exchange::intake::{Reading, Sink};
+use tidegate_exchange::internal::workbook::{Cell, Sheet, add_to};
 use tidegate_exchange::moment::{Hour, Zone};
 use tidegate_exchange::problem::Language;
 use tidegate_exchange::row::IntervalRow;
@@ -163,10 +162,10 @@ pub fn workbook_parts(data: &[u8]) {
         }
     };
     let before = meaning(&archive);
-    let rows = vec![vec![Field::Text("<&>".into())], vec![Field::Number(0.5, Look::Share)]];
-    let table = Table { name: "Result".into(), title: Vec::new(), head: vec!["a".into()], rows };
-    if let (Some(before), Ok(with)) = (before, with_sheets(&archive, &[table])) {
-        let after = meaning(&with).expect("it was a scenario before the results came");
+    let sheet = Sheet::new("Result", &["a"], vec![vec![Cell::text("<&>")], vec![Cell::Share(0.5)]]);
+    let mut with = Cursor::new(Vec::new());
+    if let (Some(before), Ok(())) = (before, add_to(Cursor::new(&archive), &[sheet], &mut with)) {
+        let after = meaning(with.get_ref()).expect("it was a scenario before the results came");
         assert_eq!(before.scenario, after.scenario, "results change what a workbook means");
     }
 }

@@ -25,11 +25,11 @@ pub fn sip_message(data: &[u8]) {
 /// When our answer is not read as what was agreed.
 pub fn sdp_offer(data: &[u8]) {
     let address = ([192, 0, 2, 1], 20_000).into();
-    if let Some((answer, offered)) = Session::new(address).answer(data) {
-        let ours = Session::answered(answer.as_bytes()).expect("our own answer");
+    if let Some((answer, offered)) = Session::new(address).read_offer(data) {
+        let (_, ours) = Session::new(address).read_offer(answer.as_bytes()).expect("our own answer");
         assert_eq!(
-            (ours.address, ours.codec, ours.sends, ours.receives),
-            (address, offered.codec, offered.receives, offered.sends)
+            (ours.address(), ours.codec(), ours.sends(), ours.receives()),
+            (address, offered.codec(), offered.receives(), offered.sends())
         );
     }
 }

@@ -102,24 +102,19 @@ async fn tenants(node: &NodeHandle, until: Instant) -> Vec<TenantFigures> {
     let mut tenants = Vec::new();
     for id in node.cell().status().tenants {
         let figures = node.glance(id, until, move |machine| {
-            let names = machine.base_policy().map(|policy| policy.queues.as_slice()).unwrap_or_default();
+            let names = machine.policy().map(|policy| policy.queues.as_slice()).unwrap_or_default();
             let names: Vec<_> = names.iter().map(|queue| queue.name.clone()).collect();
             let figures = TenantFigures {
                 id,
                 ledger: machine.ledger(),
-                exits: machine.exit_totals(),
+                exits: machine.ledger().exits,
                 pending: machine.pending().into(),
                 scheduled: machine.scheduled().into(),
                 pressure: machine.pressure(),
                 queues: Vec::new(),
                 conversations: machine.conversations(),
                 seats: machine.seats(),
-                classes: machine
-                    .base_policy()
-                    .into_iter()
-                    .flat_map(|policy| &policy.classes)
-                    .map(|class| class.name.clone())
-                    .collect(),
+                classes: machine.policy().into_iter().flat_map(|policy| &policy.classes).map(|class| class.name.clone()).collect(),
             };
             (figures, names, machine.queues())
         });

@@ -5,15 +5,14 @@ use crate::{Behaviour, Error, Member, Router, RoutingError, TENANT, random_id};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_cell::internal::CellBuilder;
+use tidegate_cell::cell::CellConfig;
 use tidegate_core::internal::{EMBEDDED_ACCOUNT, embedded_account};
 use tidegate_core::policy::WholePolicy;
 use tidegate_journal::RealDisk;
 use tidegate_model::internal::since;
 use tidegate_model::limits::Limits;
 use tidegate_model::port::{BoxFuture, PortError};
-use tidegate_node::internal::NodeBuilder;
-use tidegate_node::node::{NodeHandle, PolicyText, TenantConfig};
+use tidegate_node::node::{Node, NodeConfig, NodeHandle, PolicyText, TenantConfig};
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;
 
@@ -97,15 +96,15 @@ impl Builder {
             policy: Some(PolicyText { file: "policy".to_owned(), text: policy.clone() }),
             agents: Vec::new(),
         };
-        let config = NodeBuilder::new("embedded".to_owned(), CellBuilder::default(), vec![tenant]);
+        let config = NodeConfig::new("embedded".to_owned(), CellConfig::default(), vec![tenant]);
         let runtime = Handle::current();
         let node = match membership.zip(transport.clone()) {
             Some((membership, transport)) => {
-                let cluster = membership.config(random_id()? as u64, config.cell());
-                let cells = NodeBuilder::join_cells(vec![(config, disk)], cluster, transport, &runtime).await;
+                let cluster = membership.config(random_id()? as u64, &config.cell);
+                let cells = Node::join_cells(vec![(config, disk)], cluster, transport, &runtime).await;
                 cells.map(|cells| cells.first().clone())
             }
-            None => config.start(disk, &runtime).await,
+            None => Node::start(config, disk, &runtime).await,
         };
         let node = node.map_err(Error::setup)?;
         let mut running = JoinSet::new();

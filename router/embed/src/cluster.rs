@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
-use tidegate_cell::internal::CellBuilder;
+use tidegate_cell::cell::CellConfig;
 use tidegate_cluster::ClusterConfig;
 use tidegate_model::name::symbol;
 use tidegate_model::port::BoxFuture;
@@ -68,8 +68,8 @@ impl Membership {
         Self { me: NodeId(me), members }
     }
 
-    pub(crate) fn config(&self, entropy: u64, cell: &CellBuilder) -> ClusterConfig {
-        tidegate_cluster::internal::config_for_cell(self.members.iter().map(|member| member.id).collect(), self.me, entropy, cell)
+    pub(crate) fn config(&self, entropy: u64, cell: &CellConfig) -> ClusterConfig {
+        ClusterConfig::new(self.members.iter().map(|member| member.id).collect(), self.me, entropy, cell)
     }
 }
 

@@ -52,7 +52,7 @@ impl Gap {
 
 impl Seed {
     fn new(machine: &Tenant, seq: Seq, at: Timestamp) -> Self {
-        let mut found: Vec<What> = machine.base_policy().map(symbols_of).into_iter().collect();
+        let mut found: Vec<What> = machine.policy().map(symbols_of).into_iter().collect();
         found.push(What::Clock(machine.clock_offset_ms()));
         for agent in machine.agents() {
             let (seat, is_ai) = (agent.seat, agent.skills.iter().any(|(skill, _)| *skill == SkillName::of(AI_SKILL)));

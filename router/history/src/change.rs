@@ -9,7 +9,7 @@ use tidegate_core::policy::WholePolicy;
 use tidegate_core::tenant::AccessChange;
 use tidegate_model::input::{Admin, Input, SeatAct, SeatInput};
 use tidegate_model::output::{Item, Moved, Outcome, Output, Progress, SeatNotice};
-use tidegate_model::policy::{AI_SKILL, Policy};
+use tidegate_model::policy::AI_SKILL;
 use tidegate_model::record::{ContactRecord, Direction};
 use tidegate_model::{
     AccountId, ClaimId, ContactId, ConversationId, CustomerId, QueueName, ReasonName, SeatId, Seq, TenantId, Timestamp, codec,
@@ -109,14 +109,14 @@ impl Detail {
 }
 
 /// The names that a policy declares.
-pub(crate) fn symbols_of(policy: &Policy) -> What {
+pub(crate) fn symbols_of(policy: &WholePolicy) -> What {
     let (queues, classes) = (policy.queues.iter().map(|queue| &queue.name), policy.classes.iter().map(|class| &class.name));
     let (tickets, refusals) = (policy.orders.iter().map(|order| &order.name), policy.refusals.iter().map(|rule| &rule.reason));
     What::Symbols(queues.chain(classes).chain(tickets).chain(refusals).cloned().collect())
 }
 
 /// Each queue is its own heir, and that of those which it replaces.
-fn queues_of(policy: &Policy) -> What {
+fn queues_of(policy: &WholePolicy) -> What {
     let heirs = policy
         .queues
         .iter()
@@ -162,8 +162,8 @@ pub(crate) fn changes_of(step: &Step<'_>, mut take: impl FnMut(Change)) {
             Output::Reply { seq, outcome: Outcome::Done { .. } } => match input(seq) {
                 Some(Input::Admin(Admin::Policy { plan, .. })) => {
                     let Some(policy) = WholePolicy::decode(plan) else { continue };
-                    take(step.at, symbols_of(policy.base()));
-                    queues_of(policy.base())
+                    take(step.at, symbols_of(&policy));
+                    queues_of(&policy)
                 }
                 input => match input.and_then(accepted) {
                     Some(what) => what,

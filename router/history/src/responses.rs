@@ -12,10 +12,10 @@ use crate::timeline::{Author, Timeline};
 use crate::{Error, History};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::Range;
+use tidegate_core::policy::WholePolicy;
 use tidegate_model::annotation::{self, Annotation};
 use tidegate_model::hours::Hours;
 use tidegate_model::output::Item;
-use tidegate_model::policy::Policy;
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::record::{Direction, Exit};
 use tidegate_model::{AccountId, Millis, QueueName, SeatId, TenantId, Timestamp};
@@ -36,7 +36,7 @@ pub struct OpeningHours {
 
 impl OpeningHours {
     /// Those of a policy.
-    pub fn of(policy: &Policy) -> Self {
+    pub fn of(policy: &WholePolicy) -> Self {
         let place = |name: &String| policy.hours.iter().position(|hours| hours.name == *name);
         let places = policy.queues.iter().filter_map(|queue| Some((QueueName::of(&queue.name), place(queue.hours.as_ref()?)?)));
         Self { hours: policy.hours.clone(), places: places.collect() }

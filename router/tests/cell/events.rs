@@ -8,7 +8,7 @@ use crate::support::oracle::{derived, kept};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_core::rig::RigConfig;
+use tidegate_harness::audit::RigConfig;
 use tidegate_journal::FaultyDisk;
 use tidegate_journal::rng::SplitMix64;
 use tidegate_model::{Millis, Seq};

@@ -6,7 +6,7 @@
 use crate::cell::support::{Driver, Hand, Kept, TENANT, bootstrap, config, push, seed};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use tidegate_core::rig::RigConfig;
+use tidegate_harness::audit::RigConfig;
 use tidegate_journal::FaultyDisk;
 use tidegate_model::output::Output;
 use tidegate_model::{ContactId, SeatId, TenantId};

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex};
 use std::time::Duration;
 use tidegate_core::Guard;
-use tidegate_core::rig::{Rig, RigConfig};
+use tidegate_harness::audit::{Rig, RigConfig};
 use tidegate_journal::{Disk, FaultyDisk};
 use tidegate_model::codec;
 use tidegate_model::input::{Admin, ContactRequest, FirstOwner, Inbound, InboundAct, Input, SeatAct, SeatInput};
@@ -411,7 +411,7 @@ fn poison_under_load_costs_its_own_contact_and_replays_the_same() {
     // Whoever is poisoned is not asked again by this population, and a seat whose last word was lost stays busy: desks begin anew then.
     let [mut driver, _] = drivers;
     for round in 0..100 {
-        if cell.query_wait(TENANT, |tenant| tenant.ledger().exits[0]).unwrap() > 100 {
+        if cell.query_wait(TENANT, |tenant| tenant.ledger().exits.get("served")).unwrap() > 100 {
             break;
         }
         for seat in 1..=u64::from(rig.seats) {
@@ -433,7 +433,7 @@ fn poison_under_load_costs_its_own_contact_and_replays_the_same() {
     assert_eq!((status.intake, status.broken.clone()), (Intake::Open, None));
     cell.drain().unwrap();
     assert!(ledger.poisoned > 50, "{ledger:?}");
-    assert!(ledger.exits[0] > 100, "others were served: {ledger:?}");
+    assert!(ledger.exits.get("served") > 100, "others were served: {ledger:?}");
     drop(cell);
     let log = crate::cell::support::log_of(disk);
     PLANS.set(0);
@@ -516,7 +516,7 @@ fn a_drain_finishes_what_fuel_left_undone() {
         cell.submit(TENANT, &Input::Inbound(Inbound { act, ..message(1, i) })).wait().unwrap();
     }
     // Every waiting contact is carried over, four work units an entry.
-    let policy = Rig::new(RigConfig::small(1)).policy_entry(tidegate_core::rig::OTHER_POLICY, 9);
+    let policy = Rig::new(RigConfig::small(1)).policy_entry(tidegate_harness::audit::OTHER_POLICY, 9);
     let swap = codec::decode(&policy).unwrap();
     let swapped = cell.submit(TENANT, &swap.input);
     let behind: Vec<_> = (500..520).map(|i| cell.submit(TENANT, &Input::Inbound(message(1, i)))).collect();

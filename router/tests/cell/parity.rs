@@ -5,7 +5,7 @@
 
 use crate::cell::support::{Driver, Hand, Kept, TENANT, bootstrap, config, count, decisions, log_of, replay, seed, settled};
 use std::sync::Arc;
-use tidegate_core::rig::{Mischief, RigConfig};
+use tidegate_harness::audit::{Mischief, RigConfig};
 use tidegate_journal::RealDisk;
 use tidegate_model::codec;
 use tidegate_model::limits::Limits;

@@ -10,7 +10,7 @@ use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex};
 use tidegate_core::Guard;
-use tidegate_core::rig::RigConfig;
+use tidegate_harness::audit::RigConfig;
 use tidegate_journal::{Disk, FaultyDisk};
 use tidegate_router::cell::{Cell, CellConfig, CellHandle, Machines, NoSink, Retain, Stage};
 

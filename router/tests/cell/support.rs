@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
-use tidegate_core::rig::{Rig, RigConfig};
+use tidegate_harness::audit::{Rig, RigConfig};
 use tidegate_journal::{Disk, Journal, OnDamage, Options, Position, ScanStep};
 use tidegate_model::codec;
 use tidegate_model::input::Input;

@@ -6,7 +6,7 @@
 use crate::cell::support::{Driver, Hand, Kept, TENANT, bootstrap, config, count, push, seed};
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock, mpsc};
-use tidegate_core::rig::RigConfig;
+use tidegate_harness::audit::RigConfig;
 use tidegate_journal::{Disk, FaultyDisk, RealDisk};
 use tidegate_model::codec;
 use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct, Input};

@@ -163,7 +163,7 @@ async fn random_kills_at_load_lose_nothing_and_repeat_nothing() {
     assert_eq!(status.watchers_dropped, 0, "a killed half is nobody's fault");
     let ledger = node.query(TENANT, |machine| machine.ledger()).await.expect("known");
     assert!(ledger.balanced() && ledger.open() == 0, "{ledger:?}");
-    assert_eq!((ledger.offered, ledger.exits[0]), (visitors as u64, visitors as u64), "each served, once: {ledger:?}");
+    assert_eq!((ledger.offered, ledger.exits.get("served")), (visitors as u64, visitors as u64), "each served, once: {ledger:?}");
 
     let served = served.lock().unwrap_or_else(PoisonError::into_inner).clone();
     let mut by_contact = BTreeMap::new();

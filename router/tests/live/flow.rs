@@ -39,7 +39,7 @@ async fn a_contact_goes_from_its_first_event_to_the_end_of_wrap_up() {
     assert_eq!(snapshot.claims.len(), 0);
 
     let ledger = node.query(TENANT, |machine| machine.ledger()).await.expect("known");
-    assert!(ledger.balanced() && ledger.offered == 1 && ledger.exits[0] == 1 && ledger.open() == 0, "{ledger:?}");
+    assert!(ledger.balanced() && ledger.offered == 1 && ledger.exits.get("served") == 1 && ledger.open() == 0, "{ledger:?}");
     let drained = node.drain().await;
     assert!(drained.is_ok(), "{drained:?}");
 }

@@ -116,7 +116,7 @@ async fn health_needs_no_token_and_everything_else_does() {
         (Method::PUT, "/v1/tenants/1/accounts/1"),
         (Method::GET, "/v1/tenants/1/seats"),
         (Method::GET, "/v1/tenants/1/queues"),
-        (Method::GET, "/v1/tenants/1/conversations/1/transcript"),
+        (Method::GET, "/v1/tenants/1/conversations/1/messages"),
     ];
     for (method, path) in guarded {
         for (headers, name) in [
@@ -142,7 +142,7 @@ async fn scopes_and_reach_are_kept() {
         (VIEWER, Method::GET, "/v1/status", 200),
         (VIEWER, Method::GET, "/metrics", 200),
         (VIEWER, Method::PUT, "/v1/tenants/1/agents/9", 403),
-        (VIEWER, Method::GET, "/v1/tenants/1/conversations/1/transcript", 403),
+        (VIEWER, Method::GET, "/v1/tenants/1/conversations/1/messages", 403),
         (OPERATOR, Method::PUT, "/v1/tenants/1/agents/9", 200),
         (OPERATOR, Method::PUT, "/v1/tenants/1/accounts/9", 403),
         (OPERATOR, Method::PUT, "/v1/tenants/1/policy", 403),
@@ -214,7 +214,7 @@ async fn bad_agents_are_refused_by_field() {
         let got = rig.put(OPERATOR, path, &[("content-type", "application/json; charset=utf-8")], body).await;
         assert_eq!(got.status, StatusCode::OK, "at the limit: {}", got.text);
     }
-    let seats = rig.get(VIEWER, "/v1/tenants/1/seats?after=3").await;
+    let seats = rig.get(VIEWER, "/v1/tenants/1/seats?cursor=3").await;
     assert_eq!(seats.json["seats"][0]["seat"], json!("7"));
     assert_eq!(seats.json["seats"][0]["units"], json!(64));
 }
@@ -246,16 +246,16 @@ async fn bodies_types_paths_and_parameters_have_limits() {
         assert_eq!((got.status.as_u16(), got.slug()), (404, "unknown-tenant"), "tenant {tenant}");
     }
     for (query, slug, field) in [
-        ("max=0", "bad-parameter", "max"),
-        ("max=1001", "bad-parameter", "max"),
-        ("max=ten", "bad-parameter", "max"),
-        ("max=1&max=2", "bad-parameter", "max"),
+        ("limit=0", "bad-parameter", "limit"),
+        ("limit=1001", "bad-parameter", "limit"),
+        ("limit=ten", "bad-parameter", "limit"),
+        ("limit=1&limit=2", "bad-parameter", "limit"),
         ("offset=1", "unknown-parameter", "offset"),
     ] {
         let got = rig.get(ADMIN, &format!("/v1/tenants/1/seats?{query}")).await;
         assert_eq!((got.status.as_u16(), got.slug(), got.json["field"].as_str()), (400, slug, Some(field)), "{query}");
     }
-    let long = format!("/v1/tenants/1/seats?max={}", "1".repeat(QUERY_BYTES_MAX));
+    let long = format!("/v1/tenants/1/seats?limit={}", "1".repeat(QUERY_BYTES_MAX));
     assert_eq!(rig.get(ADMIN, &long).await.slug(), "bad-parameter");
     assert_eq!(rig.get(ADMIN, "/v1/nothing").await.slug(), "no-such-route");
     let got = rig.send(Method::PATCH, agent, &[], Body::empty()).await;
@@ -380,19 +380,19 @@ async fn transcripts_are_read_by_their_own_tenant_only() {
     let anna = Customer::new(&rig.node, TENANT, WEB, 0xabc);
     anna.begin().await;
     anna.says("hello").await;
-    let got = rig.get(OPERATOR, "/v1/tenants/1/conversations/abc/transcript").await;
+    let got = rig.get(OPERATOR, "/v1/tenants/1/conversations/abc/messages").await;
     assert_eq!(got.status, StatusCode::OK, "{}", got.text);
     let items = got.json["items"].as_array().expect("items");
     let said = items.iter().find(|item| item["item"] == json!("from_customer")).expect("the message");
     assert_eq!(said["text"], json!("hello"));
     let numbers: Vec<_> = items.iter().map(|item| item["n"].as_u64().unwrap_or_default()).collect();
     assert_eq!(numbers, (1..=items.len() as u64).collect::<Vec<_>>(), "gap-free from 1");
-    for path in ["/v1/tenants/2/conversations/abc/transcript", "/v1/tenants/1/conversations/dead/transcript"] {
+    for path in ["/v1/tenants/2/conversations/abc/messages", "/v1/tenants/1/conversations/dead/messages"] {
         let got = rig.get(OPERATOR, path).await;
         assert_eq!((got.status.as_u16(), got.slug()), (404, "unknown-conversation"), "{path}");
     }
     for id in ["0", "xyz", "123456789012345678901234567890123"] {
-        let got = rig.get(OPERATOR, &format!("/v1/tenants/1/conversations/{id}/transcript")).await;
+        let got = rig.get(OPERATOR, &format!("/v1/tenants/1/conversations/{id}/messages")).await;
         assert_eq!((got.status.as_u16(), got.slug()), (400, "bad-parameter"), "{id}");
     }
 }
@@ -410,8 +410,8 @@ async fn status_metrics_seats_and_queues_tell_what_stands() {
     assert_eq!((&first["ledger"]["offered"], &first["ledger"]["balanced"]), (&json!(4), &json!(true)), "{status}");
     assert_eq!(status["ready"], json!(true));
     assert!(status["stages"].as_array().is_some_and(|stages| !stages.is_empty()));
-    let seats = rig.get(VIEWER, "/v1/tenants/1/seats?max=1").await.json;
-    assert_eq!((&seats["of"], &seats["next"]), (&json!(3), &json!("1")));
+    let seats = rig.get(VIEWER, "/v1/tenants/1/seats?limit=1").await.json;
+    assert_eq!((&seats["of"], &seats["next_cursor"]), (&json!(3), &json!("1")));
     assert_eq!((&seats["seats"][0]["presence"], &seats["seats"][0]["desk_here"]), (&json!("ready"), &json!(true)), "{seats}");
     let queues = rig.get(VIEWER, "/v1/tenants/1/queues").await.json;
     assert_eq!(queues["queues"][0]["queue"], json!("sales"), "{queues}");

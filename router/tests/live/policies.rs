@@ -19,10 +19,10 @@ async fn a_node_and_its_snapshot_have_every_setting_of_a_random_policy() {
         let read = |machine: &Tenant| {
             let mut snapshot = Vec::new();
             machine.snapshot(&mut snapshot);
-            (machine.whole_policy().cloned(), snapshot)
+            (machine.policy().cloned(), snapshot)
         };
         let (live, snapshot) = node.query(TENANT, read).await.expect("answered");
         let restored = Tenant::restore(&snapshot, Guard::none()).expect("restored");
-        assert_eq!([live.as_ref(), restored.whole_policy()], [Some(&expected); 2], "seed {seed}");
+        assert_eq!([live.as_ref(), restored.policy()], [Some(&expected); 2], "seed {seed}");
     }
 }

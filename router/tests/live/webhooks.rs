@@ -413,15 +413,15 @@ async fn what_is_never_taken_is_a_dead_letter_and_is_sent_again_on_demand() {
             let (_, view) = call(&router, Method::GET, &format!("/{id}"), Value::Null).await;
             // Counted first: a page that was read before the last of them died may lack one in front of its end.
             if view["dead_letters"] == 3 {
-                return page(&router, &format!("/{id}/dead-letters?max=2")).await;
+                return page(&router, &format!("/{id}/dead-letters?limit=2")).await;
             }
             tokio::task::yield_now().await;
         }
     })
     .await;
     assert_eq!(letters["dead_letters"].as_array().map(Vec::len), Some(2), "{letters}");
-    let next = letters["next"].as_str().expect("a next page");
-    let second = page(&router, &format!("/{id}/dead-letters?after={next}")).await;
+    let next = letters["next_cursor"].as_str().expect("a next page");
+    let second = page(&router, &format!("/{id}/dead-letters?cursor={next}")).await;
     let all: Vec<Value> =
         [&letters, &second].iter().flat_map(|page| page["dead_letters"].as_array().cloned().unwrap_or_default()).collect();
     assert_eq!(all.len(), 3);

@@ -16,8 +16,7 @@ pub fn problem(error: &Error, language: Language) -> Problem {
     let mut problem = Problem::of(error.kind.slug(), error.text.get(language).to_owned());
     problem.field = error.field.as_deref().map(Into::into);
     problem.retry_after = matches!(error.kind, ErrorKind::Busy | ErrorKind::Unavailable).then_some(Millis(1_000));
-    // These routes were released with the wider type.
-    if error.kind == ErrorKind::UnknownField { problem.with("subtype", "/problems/unknown-field".into()) } else { problem }
+    problem
 }
 
 /// A response as the API sends it.
@@ -42,9 +41,9 @@ pub fn describe_handler(operation: Operation, request: Shape, status: u16, respo
     described = match request {
         Shape::Empty => described,
         Shape::Bytes => described.body("application/octet-stream", any_text()),
-        Shape::Json { name, schemas } => {
-            with_schemas(described, schemas).body("application/json", Ref::from_schema_name(name).into()).problems(&["malformed"])
-        }
+        Shape::Json { name, schemas } => with_schemas(described, schemas)
+            .body("application/json", Ref::from_schema_name(name).into())
+            .problems(&["malformed", "unknown-field"]),
     };
     match response {
         Shape::Empty => described.answer(204, "Done.", None),

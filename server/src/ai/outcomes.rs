@@ -65,8 +65,7 @@ impl Witness for Books {
         tenant.last = entry.at;
         tenant.book.entry(&entry.input);
         if let Input::Admin(Admin::Policy { plan, .. }) = entry.input {
-            let classes =
-                tidegate_core::policy::WholePolicy::decode(plan).map(|policy| policy.base().classes.clone()).unwrap_or_default();
+            let classes = tidegate_core::policy::WholePolicy::decode(plan).map(|policy| policy.classes).unwrap_or_default();
             tenant.classes.extend(classes.into_iter().map(|class| (ClassName::of(&class.name), class.name)));
         }
     }

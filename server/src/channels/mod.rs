@@ -29,8 +29,9 @@ use std::sync::Arc;
 use tidegate_channels::channel::{Channel, Check, Host, RunsOn, Started, Terms, TestStep};
 use tidegate_channels::internal::{self, Confinement};
 use tidegate_channels::provider::Account;
+use tidegate_core::policy::WholePolicy;
 use tidegate_model::limits::NAME_BYTES_MAX;
-use tidegate_model::policy::{AccountProfile, Delivery, Policy};
+use tidegate_model::policy::{AccountProfile, Delivery};
 use tidegate_model::{AccountId, TenantId};
 use tidegate_router::http::ConfiguredAccount;
 
@@ -156,14 +157,14 @@ impl Accounts {
         tenant: TenantId,
         table: &Table,
         base: &'a Path,
-        policy: Option<&'a Policy>,
+        policy: Option<&'a WholePolicy>,
         confinement: Option<&'a Confinement>,
     ) -> Check<'a> {
         let (Common { name, account, weight, queue }, kind) = (&table.common, &table.kind);
         let (account, delivery) = (Account { tenant, account: AccountId(*account), name: name.clone() }, kind.delivery());
         let profile =
             AccountProfile { weight: *weight, queue: queue.clone().unwrap_or_default(), ..AccountProfile::new(name, delivery) };
-        let mut check = Check::new(account.clone(), profile, base, policy);
+        let mut check = Check::new(account.clone(), profile, base, policy.map(WholePolicy::view));
         if let Some(confinement) = confinement {
             internal::confine(&mut check, confinement);
         }

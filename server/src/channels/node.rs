@@ -35,7 +35,7 @@ pub struct ThisNode {
 
 /// Where the account's usual queue asks an AI agent first: a queue without one that the agent serves, best one with the same steps.
 fn outbound_queue(machine: &Tenant, account: AccountId, seat: SeatId) -> Option<QueueName> {
-    let (policy, agent) = (machine.base_policy()?, machine.agent(seat)?);
+    let (policy, agent) = (machine.policy()?, machine.agent(seat)?);
     let own = machine.accounts().into_iter().find(|view| view.account == account)?.queue;
     let usual = if own.is_none() { QueueName::of(&policy.default_queue) } else { own };
     let asks_for_ai = |queue: &&Queue| {
@@ -126,7 +126,7 @@ impl Node for ThisNode {
     fn queue_name(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Option<String>> {
         let name = self.cells.of(tenant).query(tenant, move |machine| {
             let own = machine.contact_status(conversation)?.queue();
-            machine.base_policy()?.queues.iter().find(|queue| QueueName::of(&queue.name) == own).map(|queue| queue.name.clone())
+            machine.policy()?.queues.iter().find(|queue| QueueName::of(&queue.name) == own).map(|queue| queue.name.clone())
         });
         Box::pin(async move { name.await.ok().flatten() })
     }
@@ -150,7 +150,7 @@ impl Node for ThisNode {
     fn knows(&self, tenant: TenantId, request: ContactRequest) -> BoxFuture<bool> {
         let ContactRequest { queue, class, skills, .. } = request;
         let is_known = self.cells.of(tenant).query(tenant, move |machine| {
-            machine.base_policy().is_some_and(|policy| {
+            machine.policy().is_some_and(|policy| {
                 (queue.is_none() || policy.queues.iter().any(|own| QueueName::of(&own.name) == queue))
                     && (class.is_none() || policy.classes.iter().any(|own| ClassName::of(&own.name) == class))
                     && skills

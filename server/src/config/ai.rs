@@ -22,9 +22,10 @@ use tidegate_answers::faq::Faq;
 use tidegate_answers::internal::Thresholds;
 use tidegate_channels::channel::{Check, Contents};
 use tidegate_channels::provider::Account;
+use tidegate_core::policy::WholePolicy;
 use tidegate_model::internal::pool;
 use tidegate_model::limits::NAME_BYTES_MAX;
-use tidegate_model::policy::{AI_SKILL, AccountProfile, AgentProfile, Delivery, Policy, Requirement};
+use tidegate_model::policy::{AI_SKILL, AccountProfile, AgentProfile, Delivery, PolicyView, Requirement};
 use tidegate_model::{AccountId, Level, Millis, QueueName, SeatId, TenantId};
 
 /// Contacts that one seat may have at once: the core's own limit.
@@ -43,7 +44,7 @@ const INSTRUCTIONS_CHARS_MAX: usize = 4_000;
 const SEAT_PROBLEM: &str = "must be 1 or more and differ from the tenant's other seats";
 
 /// The AI agents of a tenant in the file.
-pub(super) fn read_ai(base: &Path, tenant: &Tenant, at: &Field, policy: &Policy, faults: &mut Faults<'_>) -> Vec<AiConfig> {
+pub(super) fn read_ai(base: &Path, tenant: &Tenant, at: &Field, policy: &WholePolicy, faults: &mut Faults<'_>) -> Vec<AiConfig> {
     let mut seats: BTreeSet<u64> = tenant.agent.iter().map(|agent| agent.seat).collect();
     let mut found = Vec::new();
     for (index, ai) in tenant.ai.iter().enumerate() {
@@ -267,7 +268,7 @@ fn read_faqs(ai: &Ai, check: &mut Check<'_>) -> Vec<Faq> {
     faqs
 }
 
-fn check_queues(ai: &Ai, policy: &Policy, check: &mut Check<'_>) {
+fn check_queues(ai: &Ai, policy: PolicyView<'_>, check: &mut Check<'_>) {
     let has = |skill: &str, level: Level| has_skill(ai, skill, level);
     for (key, problem) in hand_over_problems(ai, policy) {
         check.error(&key, problem);
@@ -282,7 +283,7 @@ fn has_skill(ai: &Ai, skill: &str, level: Level) -> bool {
 }
 
 /// Each hand-over queue that the policy lacks, or that would offer its contacts to the AI agent again, with the key that names it.
-pub(crate) fn hand_over_problems(ai: &Ai, policy: &Policy) -> Vec<(String, String)> {
+pub(crate) fn hand_over_problems(ai: &Ai, policy: PolicyView<'_>) -> Vec<(String, String)> {
     let problem = |name: &String| {
         let Some(queue) = policy.queues.iter().find(|queue| queue.name == *name) else {
             return Some(unknown(name, &policy.queues.iter().map(|queue| queue.name.as_str()).collect::<Vec<_>>()));

@@ -14,7 +14,7 @@ pub(super) fn check_cards(base: &Path, tenant: &Tenant, at: &Field, config: Opti
     let text = config.and_then(|config| config.policy.as_ref()).filter(|_| !tenant.card.is_empty());
     let policy = text.and_then(|policy| WholePolicy::parse(&policy.file, &policy.text).ok());
     for (index, settings) in tenant.card.iter().enumerate() {
-        let mut check = table_check(tenant, base, policy.as_ref().map(|policy| policy.base()));
+        let mut check = table_check(tenant, base, policy.as_ref());
         if tenant.card[..index].iter().any(|other| other.name == settings.name) {
             check.error("name", "must be unique within the tenant");
         }

@@ -19,10 +19,10 @@ use tidegate_ai_agents::internal::AiConfig;
 use tidegate_answers::internal::form::Forms;
 use tidegate_answers::review::Reviewer;
 use tidegate_channels::channel::Check;
-use tidegate_core::policy;
+use tidegate_core::policy::WholePolicy;
 use tidegate_model::internal::ShardId;
 use tidegate_model::limits::NAME_BYTES_MAX;
-use tidegate_model::policy::{AgentProfile, Policy, Requirement};
+use tidegate_model::policy::{AgentProfile, PolicyView, Requirement};
 use tidegate_model::{CellId, Level, Millis, SeatId, TenantId};
 use tidegate_router::auth::{self, AdminGrant, Admins};
 use tidegate_router::blobs::BlobLimits;
@@ -407,7 +407,7 @@ fn file_limits(files: &Files, faults: &mut Faults<'_>) -> BlobLimits {
     }
 }
 
-fn read_policy(base: &Path, tenant: &Tenant, tenant_at: &Field, faults: &mut Faults<'_>) -> Option<(Policy, PolicyText)> {
+fn read_policy(base: &Path, tenant: &Tenant, tenant_at: &Field, faults: &mut Faults<'_>) -> Option<(WholePolicy, PolicyText)> {
     let at = base.join(&tenant.policy);
     let shown = at.display().to_string();
     let policy_at = tenant_at.then("policy");
@@ -419,9 +419,9 @@ fn read_policy(base: &Path, tenant: &Tenant, tenant_at: &Field, faults: &mut Fau
             return None;
         }
     };
-    let policy = policy::WholePolicy::parse(&shown, &text)
+    let policy = WholePolicy::parse(&shown, &text)
         .map_err(|errors| faults.found.push((faults.places.order(&policy_at), errors.to_string())));
-    Some((policy.ok()?.base().clone(), PolicyText { file: shown, text }))
+    Some((policy.ok()?, PolicyText { file: shown, text }))
 }
 
 fn read_tenant(
@@ -470,7 +470,7 @@ fn field_of(agent: &Agent, part: &str) -> String {
 }
 
 /// What is wrong with one skill of an agent.
-pub(super) fn skill_problems(skill: &str, level: u8, policy: Option<&Policy>) -> Vec<String> {
+pub(super) fn skill_problems(skill: &str, level: u8, policy: Option<PolicyView<'_>>) -> Vec<String> {
     let known = policy.map(|policy| policy.skills.iter().map(String::as_str).collect::<Vec<_>>());
     let name = known.filter(|known| !known.contains(&skill)).map(|known| unknown(skill, &known));
     let level = (!(1..=Level::MAX.0).contains(&level)).then(|| format!("the level must be 1 to {}, found {level}", Level::MAX.0));
@@ -482,7 +482,7 @@ pub(super) fn cost_problem(cost_ms: i64) -> Option<String> {
     (!(-most..=most).contains(&cost_ms)).then(|| format!("must be -{most} to {most}, found {cost_ms}"))
 }
 
-fn check_agent(agent: &Agent, at: &Field, policy: &Policy, faults: &mut Faults<'_>) {
+fn check_agent(agent: &Agent, at: &Field, policy: &WholePolicy, faults: &mut Faults<'_>) {
     if agent.name.is_empty() || agent.name.len() > NAME_BYTES_MAX {
         faults.add(&at.then("name"), &field_of(agent, "name"), format!("must have 1 to {NAME_BYTES_MAX} bytes"));
     }
@@ -495,7 +495,7 @@ fn check_agent(agent: &Agent, at: &Field, policy: &Policy, faults: &mut Faults<'
         faults.add(&at.then("cost_ms"), &field_of(agent, "cost_ms"), problem);
     }
     for (skill, level) in &agent.skills {
-        for problem in skill_problems(skill, *level, Some(policy)) {
+        for problem in skill_problems(skill, *level, Some(policy.view())) {
             faults.add(&at.then("skills").then(skill), &field_of(agent, &format!("skills.{skill}")), problem);
         }
     }

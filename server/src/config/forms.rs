@@ -36,7 +36,7 @@ pub(super) fn read_forms(
     let policy = text.and_then(|policy| WholePolicy::parse(&policy.file, &policy.text).ok());
     let mut forms: Vec<Arc<Form>> = Vec::new();
     for (index, settings) in tenant.form.iter().enumerate() {
-        let mut table = table_check(tenant, base, policy.as_ref().map(|policy| policy.base()));
+        let mut table = table_check(tenant, base, policy.as_ref());
         if tenant.form[..index].iter().any(|other| other.name == settings.name) {
             table.error("name", "must be unique within the tenant");
         }

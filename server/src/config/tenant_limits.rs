@@ -9,8 +9,9 @@ use std::path::{Path, PathBuf};
 use tidegate_answers::review::Reviewer;
 use tidegate_channels::channel::Check;
 use tidegate_channels::provider::Account;
+use tidegate_core::policy::WholePolicy;
 use tidegate_history::Retention;
-use tidegate_model::policy::{AccountProfile, Delivery, Policy};
+use tidegate_model::policy::{AccountProfile, Delivery};
 use tidegate_model::{AccountId, Millis, TenantId};
 
 const DAYS_MAX: u32 = 36_500;
@@ -168,9 +169,9 @@ pub(crate) fn check_review(given: &ReviewSettings, check: &mut Check<'_>) -> Opt
 }
 
 /// A check for one of a tenant's tables in the file that is not an account.
-pub(super) fn table_check<'a>(tenant: &Tenant, base: &'a Path, policy: Option<&'a Policy>) -> Check<'a> {
+pub(super) fn table_check<'a>(tenant: &Tenant, base: &'a Path, policy: Option<&'a WholePolicy>) -> Check<'a> {
     let account = Account { tenant: TenantId(tenant.id), account: AccountId(0), name: String::new() };
-    Check::new(account, AccountProfile::new("", Delivery::View), base, policy)
+    Check::new(account, AccountProfile::new("", Delivery::View), base, policy.map(WholePolicy::view))
 }
 
 /// Adds what a check found in the table at `at`, which messages call `name`. A key such as `faq[2]` is shown without its index.

@@ -6,8 +6,9 @@ use super::layers::Path as Field;
 use crate::suggest::unknown;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
+use tidegate_core::policy::WholePolicy;
 use tidegate_model::limits::NAME_BYTES_MAX;
-use tidegate_model::policy::{AccountProfile, Delivery, Policy};
+use tidegate_model::policy::{AccountProfile, Delivery};
 use tidegate_model::{AccountId, Millis, SeatId};
 use tidegate_router::http::UNITS_MAX;
 use tidegate_router::internal::declared::Item;
@@ -18,7 +19,7 @@ const ANSWERABLE_MAX_S: u32 = 30 * 86_400;
 pub(super) fn read_accounts(
     tenant: &Tenant,
     tenant_at: &Field,
-    policy: &Policy,
+    policy: &WholePolicy,
     profiles: &mut Vec<(AccountId, AccountProfile)>,
     faults: &mut Faults<'_>,
 ) {

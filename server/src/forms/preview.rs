@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 use tidegate_answers::internal::form::{Context, Event, Finding, Form, Outcome, Step};
-use tidegate_model::policy::Policy;
+use tidegate_core::policy::WholePolicy;
 use tidegate_router::internal::resources::forms::{
     FormEvent, FormFinding, FormOutcome, FormPreview, FormStep, FormToolCall, PreviewRequest,
 };
 
 /// Blocking.
-pub(crate) fn run(request: &PreviewRequest, policy: Option<&Policy>, now_ms: u64) -> FormPreview {
+pub(crate) fn run(request: &PreviewRequest, policy: Option<&WholePolicy>, now_ms: u64) -> FormPreview {
     let form = match Form::read("preview", &request.file) {
         Ok(form) => form,
         Err(found) => return FormPreview { findings: findings(found), ..FormPreview::default() },
@@ -17,7 +17,7 @@ pub(crate) fn run(request: &PreviewRequest, policy: Option<&Policy>, now_ms: u64
     let (mut state, first) = form.start(&request.opening, request.is_chinese, context);
     let later = request.events.iter().map(|one| form.resume(&mut state, event(one), context));
     FormPreview {
-        findings: findings(form.findings(policy)),
+        findings: findings(form.findings(policy.map(WholePolicy::view))),
         paths: form.coverage().paths,
         all_paths: form.coverage().is_complete,
         steps: std::iter::once(first).chain(later).map(step).collect(),

@@ -26,7 +26,7 @@ impl Resources {
             return;
         }
         let missing = self.cells.of(tenant).query(tenant, move |machine| {
-            let policy = machine.base_policy()?;
+            let policy = machine.policy()?;
             queues.retain(|(_, name)| policy.queues.iter().all(|queue| queue.name != *name));
             Some(queues)
         });
@@ -40,10 +40,9 @@ impl Resources {
         let Ok(ai) = from_json::<Ai>(&Value::Object(resource.settings.clone())) else { return };
         let refused = self.ai.upgrade().and_then(|agents| agents.embeddings_warning(tenant, SeatId(ai.seat)));
         resource.warnings.extend(refused.map(|warning| format!("/settings/embeddings: {warning}")));
-        let found = self
-            .cells
-            .of(tenant)
-            .query(tenant, move |machine| Some((machine.is_ai(SeatId(ai.seat)), hand_over_problems(&ai, machine.base_policy()?))));
+        let found = self.cells.of(tenant).query(tenant, move |machine| {
+            Some((machine.is_ai(SeatId(ai.seat)), hand_over_problems(&ai, machine.policy()?.view())))
+        });
         let Ok(Some((has_seat, problems))) = found.await else { return };
         if !has_seat && resource.error.is_none() {
             resource.error = Some("the roster has no AI agent on its seat; give it another `seat`".to_owned());

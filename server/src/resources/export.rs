@@ -43,7 +43,7 @@ struct Roster {
 
 impl Roster {
     fn of(machine: &Tenant) -> Self {
-        let policy = machine.base_policy();
+        let policy = machine.policy();
         let skills = policy.map(|policy| policy.skills.clone()).unwrap_or_default();
         let queues = policy.into_iter().flat_map(|policy| &policy.queues).map(|queue| queue.name.as_str());
         let declared = queues.chain(skills.iter().map(String::as_str)).chain([AI_SKILL]).map(|name| (symbol(name), name));

@@ -6,9 +6,9 @@ use crate::forms::{TEMPLATES, preview};
 use futures_util::future::BoxFuture;
 use std::sync::Arc;
 use tidegate_answers::internal::form::{Form, Forms};
+use tidegate_core::policy::WholePolicy;
 use tidegate_http::Problem;
 use tidegate_model::TenantId;
-use tidegate_model::policy::Policy;
 use tidegate_router::internal::resources::Resource;
 use tidegate_router::internal::resources::forms::{FormDefinition, FormPreview, FormService, PreviewRequest};
 use tidegate_services::internal::LiveForms;
@@ -34,8 +34,8 @@ impl Catalogue {
 }
 
 impl Resources {
-    async fn policy_for_forms(&self, tenant: TenantId) -> Result<Option<Policy>, Problem> {
-        self.query(tenant, |machine| machine.base_policy().cloned()).await
+    async fn policy_for_forms(&self, tenant: TenantId) -> Result<Option<WholePolicy>, Problem> {
+        self.query(tenant, |machine| machine.policy().cloned()).await
     }
 
     /// Warns of the queues, classes and tools that a tenant's forms name and that are gone.
@@ -47,7 +47,9 @@ impl Resources {
         let tools: Vec<_> = resources.iter().filter(|one| one.kind == "tool").map(|one| one.name.clone()).collect();
         for resource in resources.iter_mut().filter(|resource| resource.kind == "form") {
             let Some(form) = forms.get(&resource.name) else { continue };
-            resource.warnings.extend(form.findings(policy.as_ref()).iter().map(|finding| format!("/settings/file: {finding}")));
+            resource.warnings.extend(
+                form.findings(policy.as_ref().map(WholePolicy::view)).iter().map(|finding| format!("/settings/file: {finding}")),
+            );
             if let Some(tool) = form.tool().filter(|tool| tools.iter().all(|known| known != tool)) {
                 resource
                     .warnings

@@ -16,7 +16,8 @@ use tidegate_answers::internal::form::Form;
 use tidegate_channels::channel::Check;
 use tidegate_channels::internal::{self, Confinement, Uses};
 use tidegate_channels::provider::Account;
-use tidegate_model::policy::{AccountProfile, Delivery, Policy};
+use tidegate_core::policy::WholePolicy;
+use tidegate_model::policy::{AccountProfile, Delivery};
 use tidegate_model::{AccountId, TenantId};
 use tidegate_tools::internal::{Tool, ToolSettings};
 
@@ -67,7 +68,7 @@ pub(super) struct Surroundings<'a> {
     pub(super) tenant: TenantId,
     pub(super) confinement: &'a Confinement,
     /// The tenant's policy and its other accounts; only when the settings are written.
-    pub(super) tenant_now: Option<(&'a Policy, &'a Accounts)>,
+    pub(super) tenant_now: Option<(&'a WholePolicy, &'a Accounts)>,
 }
 
 impl ResourceKind {
@@ -170,7 +171,7 @@ fn other<S: DeserializeOwned>(
     let name = settings["name"].as_str().unwrap_or(DEFAULT);
     let account = Account { tenant: around.tenant, account: AccountId(0), name: name.to_owned() };
     let policy = around.tenant_now.map(|(policy, _)| policy);
-    let mut check = Check::new(account, AccountProfile::new(name, Delivery::View), Path::new(""), policy);
+    let mut check = Check::new(account, AccountProfile::new(name, Delivery::View), Path::new(""), policy.map(WholePolicy::view));
     internal::confine(&mut check, around.confinement);
     Ok(findings(read(&given, &mut check), check))
 }

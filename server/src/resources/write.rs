@@ -253,7 +253,7 @@ impl Resources {
         let mut seats = references::seats(kind.name(), &settings);
         let read = self.cells.of(tenant).query(tenant, move |machine| {
             seats.retain(|(_, seat)| machine.agent_name(*seat).is_none());
-            (machine.whole_policy().map(|policy| policy.base().clone()), seats)
+            (machine.policy().cloned(), seats)
         });
         let (policy, empty_seats) = read.await.map_err(|error| Problem::of_port(&error))?;
         let policy = policy.ok_or_else(|| Problem::of("no-policy", "the tenant has no policy yet; PUT one first"))?;

@@ -714,7 +714,6 @@ fn names_of(tenants: &[TenantConfig]) -> BTreeSet<String> {
     let mut names = BTreeSet::new();
     for text in tenants.iter().filter_map(|tenant| tenant.policy.as_ref()) {
         if let Ok(policy) = tidegate_core::policy::WholePolicy::parse(&text.file, &text.text) {
-            let policy = policy.base();
             names.extend(policy.queues.iter().map(|q| q.name.clone()));
             names.extend(policy.classes.iter().map(|c| c.name.clone()));
             names.extend(policy.refusals.iter().map(|r| r.reason.clone()));

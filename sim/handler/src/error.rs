@@ -85,7 +85,8 @@ impl ErrorKind {
     pub fn slug(self) -> &'static str {
         match self {
             Self::Malformed => "malformed",
-            Self::Invalid | Self::UnknownField => "bad-field",
+            Self::Invalid => "bad-field",
+            Self::UnknownField => "unknown-field",
             Self::Parameter => "bad-parameter",
             Self::UnknownParameter => "unknown-parameter",
             Self::NotFound => "unknown-item",

@@ -89,7 +89,7 @@ fn from_node(client: &Client, period: &Period, max: usize) -> Result<Vec<Message
     // A contact that began before the period may have messages within it.
     let began = Period { from: None, to: period.to, zone: period.zone.clone() };
     loop {
-        let query = [began.query(), vec![("after", after), ("items", Some("true".to_owned()))]].concat();
+        let query = [began.query(), vec![("cursor", after), ("items", Some("true".to_owned()))]].concat();
         let page = client.page(tenant, query, PAGE_CONTACTS)?;
         for contact in &page.contacts {
             older += usize::from(messages.len() >= max || contact.began_ms < within.start);
@@ -109,7 +109,7 @@ fn from_node(client: &Client, period: &Period, max: usize) -> Result<Vec<Message
                 }
             }
         }
-        after = page.next;
+        after = page.next_cursor;
         if after.is_none() || older >= OLDER_CONTACTS_MAX {
             return Ok(messages.into_values().rev().collect());
         }

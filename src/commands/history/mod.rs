@@ -174,23 +174,23 @@ impl Client {
 
     /// Up to `max` contacts, newest first.
     pub fn page(&self, tenant: TenantId, mut query: Query, max: usize) -> Result<Page, Failure> {
-        query.push(("max", Some(max.to_string())));
+        query.push(("limit", Some(max.to_string())));
         let page: Page = self.get(tenant, "history", &query)?;
         self.note_current(page.current);
         Ok(page)
     }
 
     pub fn may_read_transcripts(&self, tenant: TenantId) -> Result<bool, Failure> {
-        Ok(self.request(&format!("/v1/tenants/{}/history?items=true&max=1", tenant.0))?.0 != 403)
+        Ok(self.request(&format!("/v1/tenants/{}/history?items=true&limit=1", tenant.0))?.0 != 403)
     }
 
     /// The contacts of a period without their transcripts, newest first.
     pub fn contacts(&self, tenant: TenantId, period: &Period, mut take: impl FnMut(Contact)) -> Result<(), Failure> {
         let mut after = None;
         loop {
-            let page = self.page(tenant, [period.query(), vec![("after", after)]].concat(), PAGE)?;
+            let page = self.page(tenant, [period.query(), vec![("cursor", after)]].concat(), PAGE)?;
             page.contacts.into_iter().for_each(&mut take);
-            after = page.next;
+            after = page.next_cursor;
             if after.is_none() {
                 return Ok(());
             }
@@ -207,7 +207,7 @@ impl Client {
         })?;
         let mut last = 0;
         for after in cursors.into_iter().rev() {
-            let wanted = vec![("after", Some(after.to_string())), ("items", Some("true".to_owned()))];
+            let wanted = vec![("cursor", Some(after.to_string())), ("items", Some("true".to_owned()))];
             for contact in self.page(tenant, [period.query(), wanted].concat(), PAGE_WITH_ITEMS)?.contacts.into_iter().rev() {
                 // Pages overlap if contacts have expired since the first pass.
                 if contact.contact > last {

@@ -22,7 +22,7 @@ use tidegate_sim::twin::Witness;
 #[derive(Deserialize)]
 struct Roster {
     agents: Vec<Agent>,
-    next: Option<String>,
+    next_cursor: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -67,11 +67,11 @@ impl Player<'_> {
     fn roster(&mut self, client: &Client) -> Result<(), Failure> {
         let mut after = None;
         loop {
-            let page: Roster = client.get(self.tenant, "agents", &vec![("max", Some("1000".to_owned())), ("after", after)])?;
+            let page: Roster = client.get(self.tenant, "agents", &vec![("limit", Some("1000".to_owned())), ("cursor", after)])?;
             for agent in page.agents.iter().filter(|agent| agent.skills.contains_key(AI_SKILL)) {
                 self.ai_agent(SeatId(agent.seat), agent.units);
             }
-            after = page.next;
+            after = page.next_cursor;
             if after.is_none() {
                 return Ok(());
             }

@@ -13,7 +13,7 @@ use tidegate_model::{AccountId, ClassName, ContactId, ConversationId, CustomerId
 #[derive(Deserialize)]
 pub struct Page {
     pub contacts: Vec<Contact>,
-    pub next: Option<String>,
+    pub next_cursor: Option<String>,
     pub current: bool,
 }
 
@@ -24,15 +24,14 @@ pub struct Contact {
     #[serde(deserialize_with = "conversation")]
     pub conversation: ConversationId,
     customer: Option<String>,
-    #[serde(deserialize_with = "decimal")]
-    account: u64,
+    account_id: u32,
     pub queue: Option<String>,
     pub class: Option<String>,
     pub began_ms: u64,
     pub requested_ms: Option<u64>,
     assigned_ms: Option<u64>,
     pub ended_ms: Option<u64>,
-    outcome: Option<String>,
+    exit: Option<String>,
     reason: Option<String>,
     agent: Option<String>,
     direction: String,
@@ -87,7 +86,7 @@ pub struct Row {
 
 impl Contact {
     pub fn account(&self) -> AccountId {
-        AccountId(self.account as u32)
+        AccountId(self.account_id)
     }
 
     pub fn customer(&self) -> CustomerId {
@@ -120,7 +119,7 @@ impl Contact {
             offered_at: offers().next().map(|offer| Timestamp(offer.offered_ms)),
             assigned_at: self.assigned_ms.map(Timestamp),
             ended_at: Timestamp(self.ended_ms?),
-            exit: exit_of(self.outcome.as_deref()?, self.reason.as_deref())?,
+            exit: exit_of(self.exit.as_deref()?, self.reason.as_deref())?,
             seat: SeatId(number(self.agent.as_deref()).unwrap_or(0)),
             offers: offers().count().try_into().unwrap_or(u16::MAX),
             segments: offers().filter(|offer| offer.accepted_ms.is_some()).count().try_into().unwrap_or(u16::MAX),

@@ -53,7 +53,7 @@ fn two_thousand_messages_arrive_once_over_kills_and_a_disconnect() {
     expected.sort();
     // Messages are stored in batches, in the folder's order, so all is done once a later one is.
     servers.put(MESSAGES, letter(WEI, "last", &["Subject: "], "The end").as_bytes(), false);
-    let has_last = || stand.get(leader, "/v1/tenants/1/conversations?max=500")["conversations"].get(CUSTOMERS).is_some();
+    let has_last = || stand.get(leader, "/v1/tenants/1/conversations?limit=500")["conversations"].get(CUSTOMERS).is_some();
     // Only a standstill fails the test, not a slow machine.
     while !has_last() {
         let before = stored(&stand);

@@ -34,14 +34,14 @@ fn customers(stand: &Stand, at: usize) -> BTreeSet<String> {
     let mut all = BTreeSet::new();
     let mut after = String::new();
     loop {
-        let page = stand.get(at, &format!("{CUSTOMERS}?max=200{after}"));
+        let page = stand.get(at, &format!("{CUSTOMERS}?limit=200{after}"));
         for customer in page["customers"].as_array().expect("customers") {
             let second = text(&customer["external_ids"][1]);
             assert_eq!(stand.get(at, &format!("{CUSTOMERS}/{second}"))["id"], customer["id"]);
             assert!(all.insert(text(&customer["external_ids"][0])), "{customer} is there twice");
         }
-        let Some(next) = page["next"].as_str() else { return all };
-        after = format!("&after={next}");
+        let Some(next) = page["next_cursor"].as_str() else { return all };
+        after = format!("&cursor={next}");
     }
 }
 

@@ -115,7 +115,7 @@ mod nightly {
         let cancelled = post(stand.node("s2a"), ADMIN, &format!("tenants/2/contacts/{id}/cancel"), json!({ "reason": "x" }));
         assert!(cancelled.status < 300, "{}", cancelled.text);
         assert_eq!([found(&stand, 2, "reference=again"), found(&stand, 2, "q=before")], [[contact], [json!("3")]]);
-        assert_eq!([found(&stand, 2, "q=afterwards").len(), found(&stand, 1, "max=10").len()], [0, 3]);
+        assert_eq!([found(&stand, 2, "q=afterwards").len(), found(&stand, 1, "limit=10").len()], [0, 3]);
     }
 
     #[test]

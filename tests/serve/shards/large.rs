@@ -147,7 +147,7 @@ mod nightly {
     async fn resident_kib(count: usize) -> u64 {
         let site = site(&format!("seats = {count}"));
         let node = site.start();
-        let none_is = |presence| get(&node, ADMIN, &format!("~/seats?presence={presence}&max=1"))["seats"] == json!([]);
+        let none_is = |presence| get(&node, ADMIN, &format!("~/seats?presence={presence}&limit=1"))["seats"] == json!([]);
         until("every seat to be ready", || ["signed_out", "paused"].into_iter().all(none_is).then_some(()));
         assert_eq!(get(&node, ADMIN, "~/seats")["of"], count);
         is_answered(&mut served(&node).await).await;

@@ -45,16 +45,16 @@ mod nightly {
     use std::time::Duration;
     use tidegate_drill::{Drill, Options, Script, Site, Target};
     use tidegate_harness::lease_ports;
-    use tidegate_sim::scenario::WholeScenario;
+    use tidegate_sim::scenario::parse;
     use tokio::time::{Instant, sleep_until};
 
     const TENANT: &str = "/v1/tenants/3";
 
     fn double_11() -> Script {
-        let scenario = WholeScenario::parse("", include_str!("../../../examples/scenarios/double-11.toml")).expect("a scenario");
-        let policy = scenario.base().policy_text.clone().expect("a policy");
+        let scenario = parse("", include_str!("../../../examples/scenarios/double-11.toml")).expect("a scenario");
+        let policy = scenario.policy_text.clone().expect("a policy");
         let channels = "web=60,wechat=25,email=5,voice=10".parse().expect("weights");
-        Script::from_whole(scenario, &policy, Options::new(0.1, 120.0, channels)).expect("a script")
+        Script::new(scenario, &policy, Options::new(0.1, 120.0, channels)).expect("a script")
     }
 
     /// Starts the nodes with the drill's tenant in shard 1. All HTTP goes to the edges, and mail and calls go to every data node.

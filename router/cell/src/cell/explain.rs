@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 use tidegate_core::Tenant;
 use tidegate_core::explain::{Explainer, Found, Onlooker, Story};
-use tidegate_core::internal::whole_ledger;
+use tidegate_core::internal::ledger_with_campaigns;
 use tidegate_core::tenant::OpenStage;
 use tidegate_journal::{Disk, Journal, OnDamage, OpenError, Options, SnapshotError, SnapshotStore, Verify};
 use tidegate_model::codec::{self, CodecError};
@@ -209,11 +209,11 @@ impl<D: Disk> DiskVault<D> {
                 let entry = codec::decode(old.entry).map_err(|error| ExplainError::Codec { after, error })?;
                 machine = machine.or_else(|| Tenant::created_by(ask.tenant, &entry.input, self.guard));
                 let Some(machine) = &mut machine else { return Err(ExplainError::UnknownTenant { tenant: ask.tenant }) };
-                let had_begun = whole_ledger(machine).offered >= ask.contact.0;
+                let had_begun = ledger_with_campaigns(machine).offered >= ask.contact.0;
                 machine.handle_before(entry.at, entry.seq, entry.input, &mut explainer);
                 let mut has_come = false;
                 while let Some(output) = machine.poll_output() {
-                    has_come |= output == Output::Moved(Moved::Came) && whole_ledger(machine).offered >= ask.contact.0;
+                    has_come |= output == Output::Moved(Moved::Came) && ledger_with_campaigns(machine).offered >= ask.contact.0;
                     explainer.output(entry.at, &output);
                 }
                 // It may have begun in another cell's log, and ended there.
@@ -226,7 +226,7 @@ impl<D: Disk> DiskVault<D> {
             after = old.seq;
         }
         let machine = machine.ok_or(ExplainError::UnknownTenant { tenant: ask.tenant })?;
-        let (newest, open) = (whole_ledger(&machine).offered, machine.open_contacts(0, u32::MAX).0);
+        let (newest, open) = (ledger_with_campaigns(&machine).offered, machine.open_contacts(0, u32::MAX).0);
         let open = open.iter().find(|open| open.contact == ask.contact);
         // Its searches may lie before the oldest snapshot. Then the present one says why it waits.
         if let Some(waiting) = open.filter(|open| !is_whole && open.stage == OpenStage::Waiting) {
@@ -250,7 +250,7 @@ impl<D: Disk> DiskVault<D> {
             // One that does not hold is passed over: an older one, or the log, says the same.
             let Ok((_, bytes)) = self.store.load(&id) else { continue };
             let Ok((last, machine)) = read_tenant(&bytes, ask.tenant, self.guard) else { continue };
-            let is_whole = machine.as_ref().is_none_or(|machine| whole_ledger(machine).offered < ask.contact.0);
+            let is_whole = machine.as_ref().is_none_or(|machine| ledger_with_campaigns(machine).offered < ask.contact.0);
             let start = Start { machine, seq: last.seq, resume: last.resume, is_whole };
             if is_whole {
                 return Ok(start);

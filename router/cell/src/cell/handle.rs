@@ -349,7 +349,7 @@ impl CellHandle {
             let ledgers = machines
                 .iter()
                 .filter(|(_, machine)| machine.abode() == Abode::Here)
-                .map(|(_, machine)| tidegate_core::internal::whole_ledger(machine));
+                .map(|(_, machine)| tidegate_core::internal::ledger_with_campaigns(machine));
             let _gone = sender.send(ledgers.map(|ledger| ledger.offered.saturating_sub(ledger.exited())).sum::<u64>());
         })));
         async move {

@@ -413,7 +413,7 @@ mod tests {
     use crate::log_time::{ClockLimits, ClockSource};
     use std::sync::atomic::{AtomicU64, Ordering};
     use std::sync::{Arc, Mutex};
-    use tidegate_core::rig::{Rig, RigConfig};
+    use tidegate_harness::audit::{Rig, RigConfig};
     use tidegate_journal::{FaultyDisk, Journal, OnDamage, Options};
     use tidegate_model::NodeId;
     use tidegate_model::codec;

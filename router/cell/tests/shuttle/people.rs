@@ -151,7 +151,7 @@ fn open_up(cell: &CellHandle) {
         let answer = cell.submit(tenant, input).wait();
         assert!(matches!(answer, Ok(Outcome::Done { .. })), "{answer:?}");
     };
-    let plan = policy::encode(&policy::parse("model.toml", &POLICY.replace("", "")).expect("the model's policy"));
+    let plan = policy::WholePolicy::parse("model.toml", POLICY).expect("the model's policy").encode(1);
     let account = AccountProfile::new("inbox", Delivery::View);
     let account = payload::account(&account);
     for tenant in TENANTS {

@@ -6,10 +6,8 @@ pub const PAGE_ROWS_MAX: u64 = 1_000;
 /// How a list's handler pages. Callers send `limit` and `cursor`, and get `next_cursor`.
 #[derive(Clone, Copy, Debug)]
 pub enum Paging {
-    /// It takes these parameters for the cursor and the limit, and returns `next`.
+    /// A leader answers it. Nodes ask with these names for the cursor and the limit, and get `next`.
     Next(&'static str, &'static str),
-    /// It takes `offset` and `max`, and returns the rows in this field and their total in `of`.
-    Offset(&'static str),
     /// It returns all rows in this field.
     Complete(&'static str),
 }
@@ -19,8 +17,6 @@ impl Paging {
     pub fn own_name(self, name: &str) -> Option<&str> {
         match (self, name) {
             (Self::Next(own, _), "cursor") | (Self::Next(_, own), "limit") => Some(own),
-            (Self::Offset(_), "cursor") => Some("offset"),
-            (Self::Offset(_), "limit") => Some("max"),
             (Self::Complete(_), "cursor" | "limit") => None,
             _ => Some(name),
         }

@@ -126,11 +126,6 @@ impl<H> Declared<H> {
         self
     }
 
-    /// It is a list whose handler takes `after` and `max`, and returns `next`.
-    pub fn paged(self) -> Self {
-        self.paged_by(Paging::Next("after", "max"))
-    }
-
     /// It is a list whose handler returns all rows in this field.
     pub fn lists(self, field: &'static str) -> Self {
         self.paged_by(Paging::Complete(field))

@@ -185,7 +185,9 @@ impl Endpoint {
     /// Runs an admitted request where its route belongs.
     pub async fn call(&self, mut request: Request) -> Result<Reply, Problem> {
         let declared = &self.declared;
-        if let Some((name, _)) = request.query.iter().find(|(name, _)| declared.queries.iter().all(|(known, _)| known != name)) {
+        let paging = ["cursor", "limit"].into_iter().filter_map(|name| declared.paging?.own_name(name));
+        let known: Vec<_> = declared.queries.iter().map(|(name, _)| *name).chain(paging).collect();
+        if let Some((name, _)) = request.query.iter().find(|(name, _)| !known.contains(&name.as_str())) {
             let name: String = name.chars().filter(|c| !c.is_control()).take(64).collect();
             let problem = request.problem(
                 "unknown-parameter",

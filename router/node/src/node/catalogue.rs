@@ -103,7 +103,7 @@ impl NodeHandle {
             wrap_up: queue.wrap_up,
         };
         let question = move |machine: &Tenant| -> (Arc<[CatalogueQueue]>, Arc<[String]>) {
-            let policy = || machine.base_policy().into_iter();
+            let policy = || machine.policy().into_iter();
             let orders = policy().flat_map(|policy| policy.orders.iter().map(|order| order.name.clone()));
             (policy().flat_map(|policy| policy.queues.iter().map(queue)).collect(), orders.collect())
         };

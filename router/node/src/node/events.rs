@@ -256,7 +256,7 @@ impl NodeHandle {
 
     /// Adds the names of the tenant's active policy; whether the node could answer. Where it could not, symbols are shown.
     pub async fn learn_names(&self, tenant: TenantId, names: &mut Names) -> bool {
-        let policy = self.query(tenant, |machine| machine.base_policy().cloned()).await;
+        let policy = self.query(tenant, |machine| machine.policy().cloned()).await;
         if let Ok(Some(policy)) = &policy {
             names.learn(policy);
         }

@@ -218,7 +218,7 @@ impl NodeHandle {
         if !holds {
             return Err(ActivateError::Changed { active });
         }
-        let checked = ActivePolicy { hash, name: parsed.base().name.clone(), activated: !dry_run };
+        let checked = ActivePolicy { hash, name: parsed.name.clone(), activated: !dry_run };
         if dry_run {
             return Ok(checked);
         }

@@ -164,14 +164,18 @@ impl Ingress for NodeHandle {
         let now = self.at(tenant).inner.cell.log_time();
         Box::pin(self.query(tenant, move |machine| {
             let own = || machine.accounts().iter().find(|view| view.account == account).map_or(queue, |view| view.queue);
-            Closure::of(machine.base_policy()?, if queue.is_none() { own() } else { queue }, now.shifted(machine.clock_offset_ms()))
+            Closure::of(
+                machine.policy()?.view(),
+                if queue.is_none() { own() } else { queue },
+                now.shifted(machine.clock_offset_ms()),
+            )
         }))
     }
 
     fn is_staffed(&self, tenant: TenantId, account: AccountId, queue: QueueName) -> BoxFuture<Result<bool, PortError>> {
         let now = self.at(tenant).inner.cell.log_time();
         Box::pin(self.query(tenant, move |machine| {
-            let Some(policy) = machine.base_policy() else { return false };
+            let Some(policy) = machine.policy() else { return false };
             let own = || machine.accounts().iter().find(|view| view.account == account).map_or(queue, |view| view.queue);
             let named = |name: QueueName| policy.queues.iter().find(|queue| QueueName::of(&queue.name) == name);
             let first = named(if queue.is_none() { own() } else { queue }).or_else(|| named(QueueName::of(&policy.default_queue)));

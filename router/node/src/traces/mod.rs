@@ -253,7 +253,7 @@ impl Keeper {
 
     async fn learn_words(&mut self) {
         for tenant in self.node.tenants() {
-            if let Some(Some(policy)) = self.ask(tenant, |machine| machine.base_policy().cloned()).await {
+            if let Some(Some(policy)) = self.ask(tenant, |machine| machine.policy().cloned()).await {
                 self.words.queues.entry(tenant).or_default().learn(&policy);
             }
         }

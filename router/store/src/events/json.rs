@@ -9,9 +9,9 @@
 use super::fact::{Event, Fact};
 use serde_json::{Map, Value, json};
 use std::collections::HashMap;
+use tidegate_core::policy::WholePolicy;
 use tidegate_model::file::FileFacts;
 use tidegate_model::output::{Presence, Rescind};
-use tidegate_model::policy::Policy;
 use tidegate_model::record::{ContactRecord, DecisionRecord, Face, built_in_reasons};
 use tidegate_model::{ConversationId, Timestamp};
 
@@ -21,7 +21,7 @@ pub struct Names(HashMap<u64, String>);
 
 impl Names {
     /// Learns every name of a policy.
-    pub fn learn(&mut self, policy: &Policy) {
+    pub fn learn(&mut self, policy: &WholePolicy) {
         let queues = policy.queues.iter().map(|queue| &queue.name);
         let classes = policy.classes.iter().map(|class| &class.name);
         let reasons = policy.refusals.iter().map(|refusal| &refusal.reason);

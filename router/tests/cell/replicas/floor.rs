@@ -7,7 +7,7 @@
 use super::truth::Truth;
 use crate::cell::support::{self, Hand};
 use std::sync::{Arc, Mutex};
-use tidegate_core::rig::{Rig, RigConfig};
+use tidegate_harness::audit::{Rig, RigConfig};
 use tidegate_journal::FaultyDisk;
 use tidegate_model::input::Input;
 use tidegate_model::limits::Limits;

@@ -23,7 +23,7 @@ use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 use tidegate_channels::ids;
 use tidegate_channels::internal::{Inboxes, derive_accept_key, percent_decode_str};
-use tidegate_channels::problem::Problem;
+use tidegate_channels::problem;
 use tidegate_model::{ConversationId, Millis};
 use tidegate_router::admission::Admission;
 use tidegate_router::internal::{count_called, has_contact, waiting_turn};
@@ -208,7 +208,7 @@ impl Screen {
 }
 
 fn problem(retry_after: Millis) -> String {
-    serde_json::to_string(&Problem::busy(retry_after)).unwrap_or_default()
+    serde_json::to_string(&problem::busy(retry_after)).unwrap_or_default()
 }
 
 fn busy(retry_after: Millis) -> Response {

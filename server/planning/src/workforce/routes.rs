@@ -55,7 +55,9 @@ fn route(operation: &'static Operation, path: &'static str) -> Route<Workforce> 
     } else if library::operations().iter().any(|read| read.has_revision && read.path == operation.path) {
         route = route.changes(path);
     }
-    operation.queries.iter().fold(route, |route, (name, description)| route.query(name, any_text(), description))
+    // Callers page with `cursor` and `limit`.
+    let public = operation.queries.iter().filter(|(name, _)| !operation.is_paged || !["before", "max"].contains(name));
+    public.fold(route, |route, (name, description)| route.query(name, any_text(), description))
 }
 
 fn access(access: library::Access) -> Access {

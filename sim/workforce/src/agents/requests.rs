@@ -29,7 +29,9 @@ pub(super) struct Entry {
 #[schema(as = WorkforceRequestList)]
 pub(super) struct List {
     requests: Vec<Entry>,
-    /// The `before` of the next page, if there is one.
+    /// The `before` of the next page, if there is one. The API returns it as `next_cursor`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(ignore)]
     next: Option<u64>,
 }
 

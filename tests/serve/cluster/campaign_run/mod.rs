@@ -69,7 +69,7 @@ impl Centre {
 
     /// Also those whose phone answered too late on a busy machine.
     fn make_agents_ready(&self) {
-        for agent in self.api.until("seats?max=200", |_| true)["seats"].as_array().expect("seats") {
+        for agent in self.api.until("seats?limit=200", |_| true)["seats"].as_array().expect("seats") {
             if let Some(seat) = agent["seat"]
                 .as_str()
                 .and_then(|seat| seat.parse().ok())
@@ -273,7 +273,7 @@ mod nightly {
         let _callers = centre.inbound_calls();
         centre.api.act(&campaign, "start");
         let state = centre.run_until(&campaign, is_finished);
-        let [start, end] = ["started_at", "ended_at"].map(|key| state[key].as_u64().expect("a time"));
+        let [start, end] = ["started_at_ms", "ended_at_ms"].map(|key| state[key].as_u64().expect("a time"));
         let answers = centre.answers();
         let waits_ms: Vec<_> = answers.values().filter_map(|(answered_ms, heard_ms)| Some((*heard_ms)? - answered_ms)).collect();
         let inbound = centre.phones.events();
