@@ -127,7 +127,7 @@ pub mod internal {
     pub use tidegate_api::internal::{allow_drills, declared, resources, server_api};
     pub use tidegate_api::internal::{enforce_blocks, first_administrator_code};
     pub use tidegate_cell::internal::policy_hashes;
-    pub use tidegate_cluster::internal::{Written, relay_writes, too_old};
+    pub use tidegate_cluster::internal::{Written, read_document_as_leader, relay_writes, too_old, write_document_as_leader};
     pub use tidegate_node::internal::{ReadRights, Reader, can_reserve_conversations, grow_tenant, watch_desk};
     pub use tidegate_node::internal::{commit, is_any_blocked, set_commit};
     pub use tidegate_node::internal::{count_called, waiting_turn};

@@ -3,7 +3,7 @@
 pub use crate::growth::{GrowthError, replicate_log};
 pub use crate::placement::check_placement;
 pub use crate::records::{RecordError, RecordLock, RecordStore, TRIES, keep_records};
-pub use crate::stores::documents::{Relay, Written, relay_writes};
+pub use crate::stores::documents::{Relay, Written, read_document_as_leader, relay_writes, write_document_as_leader};
 pub use crate::stores::files::{DraftStore, discard_drafts, drafts, share_drafts};
 pub use crate::stores::keys::erase_alone;
 pub use crate::stores::notes::replicate_notes;

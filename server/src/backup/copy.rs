@@ -7,7 +7,7 @@ use super::{DATA, EVENTS, KEYS, is_log, is_passing, log_of, of_each_cell, remova
 use crate::data_dir;
 use anyhow::{Context, anyhow, ensure};
 use indicatif::ProgressBar;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};

@@ -1,11 +1,11 @@
 //! Documents (`tidegate_store::documents`) that every node has. The writer tells the others; one that was away copies them later.
 
-use super::{Asked, Kind};
+use super::{Asked, Kind, Told};
 use crate::Cluster;
 use std::sync::Arc;
 use tidegate_model::NodeId;
 use tidegate_model::port::BoxFuture;
-use tidegate_store::replicated::{Object, Shelf};
+use tidegate_store::replicated::{Name, Object, Shelf, newest};
 
 /// What a node has written and tells the others of.
 pub enum Written {
@@ -21,6 +21,20 @@ pub type Relay = Box<dyn Fn(Written) -> BoxFuture<()> + Send + Sync>;
 /// Has every token and document that this node writes wait for `relay` too; once.
 pub fn relay_writes(cluster: &Cluster, relay: Relay) {
     let _first = cluster.inner.depot.relay.set(relay).is_ok();
+}
+
+/// The leader's term, and the newest version of a document that a majority has. None if this node does not lead.
+pub async fn read_document_as_leader(cluster: &Cluster, name: Name) -> Option<(u64, Option<Object>)> {
+    let status = cluster.status();
+    let term = (status.leader == Some(cluster.me())).then_some(status.term.0)?;
+    let told = cluster.ask_all(Asked::Newest(Kind::Documents, term, vec![name]), false).await?;
+    let objects = told.into_iter().flat_map(|told| if let Told::Objects(objects) = told { objects } else { Vec::new() });
+    Some((term, newest(objects).remove(&name)))
+}
+
+/// Writes a document on every node that answers and is still in `term`. False when that is no majority.
+pub async fn write_document_as_leader(cluster: &Cluster, term: u64, object: Object) -> bool {
+    cluster.write_all(Kind::Documents, term, vec![object], true).await.is_some()
 }
 
 impl Cluster {
