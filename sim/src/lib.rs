@@ -67,12 +67,8 @@ pub mod calibrate;
 pub mod erlang;
 pub mod forecast;
 pub mod output;
-#[doc(hidden)]
-pub use tidegate_model::spreadsheet;
 
 pub mod report;
-
-mod compat;
 
 /// What the workspace's other crates need. It is no part of the stable API.
 #[doc(hidden)]
@@ -82,30 +78,18 @@ pub mod internal {
     };
     pub use crate::calibrate::read::journal::{from_named_records, queue_by_number};
     pub use crate::forecast::incidents::{disagreeing_days, level_changes};
-    /// The incidents that a long-range forecast leaves out, each with its usual contacts.
-    pub fn long_range_incidents(
-        series: &crate::forecast::series::Series,
-        events: &crate::forecast::core::Events,
-    ) -> std::collections::BTreeMap<crate::calibrate::DayNumber, f64> {
-        crate::forecast::long_range::incidents(series, events)
-    }
-
     pub use crate::forecast::intraday::{Counted, Level};
     pub use crate::forecast::irregular::{NewHours, hours_changed, leave_out_empty_days, lone_days};
     pub use crate::forecast::one_off::one_off_openings;
     pub use crate::forecast::trend::Trend;
-    pub use crate::scenario::pauses::{ByPhase, Pauses, pauses, set_pauses};
+    pub use crate::scenario::pauses::{ByPhase, Pauses};
     pub use crate::scenario::serving::{can_serve, may_get, queues};
-    pub use crate::scenario::spread_kind::SpreadKind;
-    pub use crate::twin::recorded::WholeRecording;
 
     /// Outbound campaigns in scenarios, and their results.
     pub mod campaigns {
         pub use crate::floor::dialler::CampaignOutcome;
-        pub use crate::floor::setup::replicate;
         pub use crate::run::campaigns::{CampaignReport, CampaignRuns};
         pub use crate::scenario::campaign::{Campaign, Mode, Retries, Threshold, Window};
-        pub use crate::scenario::whole::{campaigns, set_campaigns};
     }
 
     /// The look-ahead.

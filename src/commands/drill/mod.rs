@@ -36,7 +36,7 @@ pub struct Drill {
     #[arg(required_unless_present = "node")]
     scenario: Option<PathBuf>,
     /// Running nodes, as `http(s)://HOST:PORT`, separated by commas. Without it the drill starts its own.
-    #[arg(long, alias = "url", value_name = "URL", value_delimiter = ',', conflicts_with_all = ["cluster", "kill_leader"])]
+    #[arg(long, value_name = "URL", value_delimiter = ',', conflicts_with_all = ["cluster", "kill_leader"])]
     against: Vec<String>,
     /// Write the configuration that --against needs into --dir, and exit.
     #[arg(long, conflicts_with_all = ["against", "cluster", "kill_leader", "find_limit", "report", "shard"])]
@@ -163,8 +163,8 @@ pub fn run(args: &Drill, lang: Lang) -> Result<(), Failure> {
     // For errors with the file's own lines.
     simulate::read_in(&path, lang)?;
     let texts = simulate::texts_in(&path, lang)?;
-    let options = options(args, texts.scenario.base().start);
-    let script = Script::from_whole(texts.scenario, &texts.policy, options)?;
+    let options = options(args, texts.scenario.start);
+    let script = Script::new(texts.scenario, &texts.policy, options)?;
     if args.prepare {
         return prepare(args, &script, lang);
     }
