@@ -29,7 +29,7 @@ static ALLOCATOR: LargeTables<mimalloc::MiMalloc> = LargeTables(mimalloc::MiMall
 
 fn main() -> ExitCode {
     panics::install();
-    tidegate_router::internal::set_commit(env!("BUILD_COMMIT"));
+    tidegate_node::set_commit(env!("BUILD_COMMIT"));
     // A first touch of a huge page makes the kernel compact memory: 5 to 19 ms inside a single decision while a tenant's tables
     // grow (`--bench burst`). Small pages cost a fifth more a decision at a million conversations (`--bench apply`). Where the
     // kernel does not know the setting nothing is lost but that.

@@ -6,8 +6,8 @@
 use anyhow::{Context, anyhow};
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
+use tidegate_channels::ProviderConfig;
 use tidegate_channels::channel::Egress;
-use tidegate_channels::internal::ProviderConfig;
 use tidegate_channels::provider::http::{Caller, post_json};
 use tidegate_channels::provider::{Account, Rate, Secret};
 use tidegate_channels::wechat::OfficialConfig;

@@ -5,7 +5,7 @@ use serde_json::Value;
 use std::collections::BinaryHeap;
 use std::fmt::Write;
 use tidegate_journal::rng::SplitMix64;
-use tidegate_plan::internal::levels::{AiContact, Options, Proposal, Verdict, propose};
+use tidegate_plan::levels::{AiContact, Options, Proposal, Verdict, propose};
 use tidegate_sim::calibrate::read::Sink;
 use tidegate_sim::calibrate::{At, Ended, History, Observed, Service, Standing};
 use tidegate_sim::run::Alone;

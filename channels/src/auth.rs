@@ -332,6 +332,11 @@ impl TokenAuthority {
     fn in_time(&self, exp: u64) -> Result<(), AuthError> {
         if exp.saturating_add(LEEWAY_S) > (self.clock)() { Ok(()) } else { Err(AuthError::Expired) }
     }
+
+    /// Has an authority sign with the first of these secrets and accept all of them, whatever they are at the time.
+    pub fn follow_secrets(&mut self, secrets: Secrets) {
+        self.secrets = Some(secrets);
+    }
 }
 
 impl Authenticator for TokenAuthority {

@@ -11,18 +11,24 @@ pub use check::{Check, Contents};
 pub use sender::Sender;
 pub use tidegate_http::Egress;
 
+use crate::NameTable;
 use crate::TokenAuthority;
 use crate::gauges::Gauge;
 pub use crate::outbound::CampaignSupport;
 use crate::provider::{Account, HealthReport, Ports};
 use axum::extract::Request;
+use axum::http::HeaderMap;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+pub use check::{Confinement, Uses};
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::ready;
 use std::sync::Arc;
+use std::sync::Weak;
 use std::time::Duration;
+use tidegate_http::Problem;
+use tidegate_model::Timestamp;
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::policy;
 use tidegate_model::port::{BoxFuture, CustomerGrant, Delivery, PortError, Promise, PushAnswer, SeatPort, Undelivered};
@@ -212,7 +218,6 @@ pub struct Host {
     /// The names of the web inboxes at start. See [`Self::inbox_name`].
     pub inboxes: BTreeMap<(TenantId, AccountId), String>,
     /// For the voice channel.
-    #[doc(hidden)]
     pub node: Option<Arc<dyn crate::node::Node>>,
     /// The running provider accounts, which remember customers' addresses. Weak, because they hold the node.
     pub(crate) providers: Arc<parking_lot::Mutex<Vec<std::sync::Weak<dyn crate::provider::Provider>>>>,
@@ -244,7 +249,7 @@ impl Host {
 
     /// The conversation of a customer, by the channel's own address for them.
     pub fn conversation(account: &Account, customer: &str) -> ConversationId {
-        tidegate_identity::internal::channel_thread(account.account, customer)
+        tidegate_identity::channel_thread(account.account, customer)
     }
 
     /// Stores a customer's message, which starts a contact if none is open. A repeated `id` counts once. The customer is known only
@@ -257,6 +262,54 @@ impl Host {
         let (customer, act) = (CustomerId(0), InboundAct::Message { body });
         let inbound = Inbound { account: account.account, conversation, event, customer, known_n: 0, act };
         self.ports.ingress.commit(account.tenant, inbound).await
+    }
+
+    /// Gives a host the table that [`was_ai`] reads.
+    pub fn set_names(&mut self, names: Arc<NameTable>) {
+        self.names = Some(names);
+    }
+
+    /// Whether an AI agent had the seat at that time, whoever has it now.
+    pub fn was_ai(&self, tenant: TenantId, seat: SeatId, at: Timestamp) -> bool {
+        self.names.as_ref().map_or_else(|| self.is_ai(tenant, seat), |names| names.was_ai(tenant, seat, at))
+    }
+
+    /// As [`Host::customer`], and refuses an anonymous token once its visitor has signed in. Use it before acting for them.
+    pub async fn current_customer(&self, headers: &HeaderMap) -> Result<CustomerGrant, Problem> {
+        let grant = self.customer(headers)?;
+        crate::web::sign_in::check_once(&*self.ports.ingress, &grant).await?;
+        Ok(grant)
+    }
+
+    /// What makes the host's provider accounts forget the customers of conversations. It does not keep the node alive.
+    pub fn address_eraser(&self) -> impl Fn(TenantId, &[ConversationId]) + Send + Sync + use<> {
+        let providers = Arc::clone(&self.providers);
+        move |tenant: TenantId, conversations: &[ConversationId]| {
+            let running: Vec<_> = providers.lock().iter().filter_map(Weak::upgrade).collect();
+            running.iter().filter(|one| one.account().tenant == tenant).for_each(|one| one.peers().forget(conversations));
+        }
+    }
+
+    /// Tells a host and its clones which inboxes and AI agents a tenant has now.
+    pub fn list_tenant(&self, tenant: TenantId, inboxes: Vec<(AccountId, String)>, ai_seats: Vec<SeatId>) {
+        let mut now = self.catalogue.write();
+        let now = now.get_or_insert_with(|| Catalogue { inboxes: self.inboxes.clone(), ai_seats: self.ai_seats.clone() });
+        now.inboxes.extract_if((tenant, AccountId(0))..=(tenant, AccountId(u32::MAX)), |_, _| true).for_each(drop);
+        now.inboxes.extend(inboxes.into_iter().map(|(account, name)| ((tenant, account), name)));
+        now.ai_seats.extract_if((tenant, SeatId(0))..=(tenant, SeatId(u64::MAX)), |_| true).for_each(drop);
+        now.ai_seats.extend(ai_seats.into_iter().map(|seat| (tenant, seat)));
+    }
+
+    /// Whether a tenant has a web inbox with this name now.
+    pub fn has_inbox(&self, tenant: TenantId, name: &str) -> bool {
+        let now = self.catalogue.read();
+        let inboxes = now.as_ref().map_or(&self.inboxes, |now| &now.inboxes);
+        inboxes.range((tenant, AccountId(0))..=(tenant, AccountId(u32::MAX))).any(|(_, own)| own == name)
+    }
+
+    /// Tells web chat which customers may call. `offers` must not keep the host alive.
+    pub fn offer_calls(&self, offers: impl Fn(&CustomerGrant) -> bool + Send + Sync + 'static) {
+        *self.call_offers.write() = Some(Box::new(offers));
     }
 }
 

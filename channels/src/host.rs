@@ -3,8 +3,8 @@
 use crate::channel::Host;
 use axum::http::{HeaderMap, header};
 use tidegate_http::Problem;
-use tidegate_model::internal::unavailable::whole;
 use tidegate_model::port::{AgentGrant, Authenticator, CustomerGrant, PortError, TranscriptItem};
+use tidegate_model::unavailable::whole;
 use tidegate_model::{ConversationId, TenantId};
 
 fn bearer(headers: &HeaderMap) -> &str {

@@ -4,7 +4,7 @@
 //! lengths make the parts unambiguous ("ab"+"c" is not "a"+"bc"), the domain keeps kinds apart. Nothing here is secret: a
 //! visitor id is (see [`crate::auth`]), and only its digest leaves this crate.
 
-use tidegate_identity::internal::{customer_id, digest, id_in, proof_id};
+use tidegate_identity::{customer_id, digest, id_in, proof_id};
 use tidegate_model::identity::Evidence;
 use tidegate_model::{AccountId, CommandId, ConversationId, CustomerId, EventId, IdentityId, SeatId, TenantId};
 

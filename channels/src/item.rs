@@ -13,14 +13,13 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use tidegate_model::annotation::{self, Annotation, Profile};
 use tidegate_model::call::CallEvent;
-use tidegate_model::internal::unavailable::{is_placeholder, placeholder};
-use tidegate_model::internal::{Fact, VoiceTranscript};
 use tidegate_model::name::ReasonName;
 use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::record::{CANCELLED_BY_AGENT, Exit, built_in_reasons};
 use tidegate_model::survey::Question;
-use tidegate_model::{ConversationId, TenantId};
+use tidegate_model::unavailable::{is_placeholder, placeholder};
+use tidegate_model::{ConversationId, Fact, TenantId, VoiceTranscript};
 
 #[derive(Serialize)]
 struct Frame<'a> {
@@ -362,6 +361,11 @@ fn built_in_reason(reason: ReasonName) -> Option<&'static str> {
 /// Serialises a frame of ours. These types hold only strings, numbers and booleans, so serialisation cannot fail.
 pub(crate) fn to_json<T: Serialize>(frame: &T) -> String {
     serde_json::to_string(frame).unwrap_or_else(|_| String::from("{}"))
+}
+
+/// The labels of a `Choices` annotation; none if it is erased.
+pub fn choice_labels(item: &TranscriptItem) -> Vec<String> {
+    member(item, "options").unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -104,7 +104,7 @@ impl NameTable {
     }
 
     /// Keeps these names for as long as the tenant declares them. Those that it declared before become learned ones.
-    pub(crate) fn declare(&self, tenant: TenantId, names: &[String]) {
+    pub fn declare(&self, tenant: TenantId, names: &[String]) {
         self.declare_from((tenant, Origin::ThisNode), names);
         self.note_change(tenant);
     }
@@ -166,7 +166,8 @@ impl NameTable {
         }
     }
 
-    pub(crate) fn unmark_ai(&self, tenant: TenantId, seat: SeatId) {
+    /// A seat is no longer an AI agent's.
+    pub fn unmark_ai(&self, tenant: TenantId, seat: SeatId) {
         if self.ai.get_mut(&tenant).is_some_and(|mut seats| seats.now.remove(&seat)) {
             self.note_change(tenant);
         }
@@ -181,7 +182,8 @@ impl NameTable {
         self.ai_seats(tenant, |seats| seats.now.contains(&seat)).unwrap_or(false)
     }
 
-    pub(crate) fn set_ai_timelines(&self, tenant: TenantId, seats: AiTimelines) {
+    /// Tells the table, for each of a tenant's seats, whether it is an AI agent's now and when that changed, oldest first.
+    pub fn set_ai_timelines(&self, tenant: TenantId, seats: AiTimelines) {
         let seats = seats.into_iter().map(|(seat, (is_ai_now, changes))| (seat, Timeline { is_ai_now, changes }));
         self.ai.entry(tenant).or_default().timelines = seats.collect();
         self.note_change(tenant);
@@ -220,7 +222,9 @@ impl NameTable {
         self.agents.get(&tenant).map(|names| Arc::clone(&names))
     }
 
-    pub(crate) fn reset_agent_names(&self, tenant: TenantId) {
+    /// Empties the table's cache of a tenant's agents' names. Nothing is cached before the first call; from then on, call it whenever an
+    /// agent changes.
+    pub fn reset_agent_names(&self, tenant: TenantId) {
         self.agents.insert(tenant, AgentNames::default());
         self.note_change(tenant);
     }

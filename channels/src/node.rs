@@ -46,7 +46,7 @@ pub trait Node: Send + Sync + 'static {
     fn calls(&self, tenant: TenantId) -> BoxFuture<Result<Vec<CallView>, PortError>>;
 
     /// The campaigns that dial for agents now, or may do so soon.
-    fn ringing(&self, tenant: TenantId) -> BoxFuture<Result<Vec<tidegate_model::internal::campaign::Ringing>, PortError>> {
+    fn ringing(&self, tenant: TenantId) -> BoxFuture<Result<Vec<tidegate_model::campaign::Ringing>, PortError>> {
         let _ = tenant;
         Box::pin(std::future::ready(Ok(Vec::new())))
     }

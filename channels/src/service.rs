@@ -75,6 +75,16 @@ impl Handle {
     pub fn count(&self, name: &str) -> u64 {
         self.counters().into_iter().find_map(|(known, value)| (known == name).then_some(value)).unwrap_or(0)
     }
+
+    /// Gives a tenant another rate of new web sessions than the node's.
+    pub fn set_session_rate(&self, tenant: TenantId, per_second: Option<u32>) {
+        self.web.set_session_rate(tenant, per_second);
+    }
+
+    /// The pages that may open a desk from now on. Open desks stay open.
+    pub fn set_desk_origins(&self, origins: &[String]) {
+        *self.shared.desk_origins.write() = origins.to_vec();
+    }
 }
 
 /// The router for customers and desks.
@@ -93,4 +103,9 @@ pub fn router(
     let shared = Shared::new(config, ingress, seats, auth)?;
     let (web, desk, files) = (WebService::new(shared.clone()), DeskService::new(shared.clone()), FileService::new(shared.clone()));
     Ok((web.routes().merge(desk.routes()).merge(files.routes()), Handle { shared, web, desk, files }))
+}
+
+/// One handle for the three services of `shared`.
+pub fn handle(shared: Arc<Shared>, web: Arc<WebService>, desk: Arc<DeskService>, files: Arc<FileService>) -> Handle {
+    Handle { shared, web, desk, files }
 }

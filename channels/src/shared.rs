@@ -7,6 +7,7 @@ pub(crate) mod inboxes;
 pub(crate) mod placement;
 
 use crate::bucket::Bucket;
+use crate::channel::Host;
 use crate::config::{Config, ConfigError, WebLimits, origin_allowed};
 use crate::gauges::{Counters, Gauge, Level, Slot, bump};
 use crate::problem;
@@ -285,6 +286,13 @@ impl Shared {
             // The command that follows is refused if no node has the tenant.
             Ok(_) | Err(PortError::Unknown) => Ok(()),
             Err(error) => Err(problem::of_port(&error)),
+        }
+    }
+
+    /// Lets web chat and desks ask the host's node who has a contact. Until then, no inbox offers video.
+    pub fn enable_video(&self, host: &Host) {
+        if let Some(node) = &host.node {
+            self.node.get_or_init(|| Arc::clone(node));
         }
     }
 }

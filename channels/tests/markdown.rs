@@ -1,7 +1,7 @@
 //! An AI agent's Markdown on each channel. The pages are tested with the same model-written cases.
 
 use proptest::prelude::*;
-use tidegate_channels::internal::{Markup, render_markdown};
+use tidegate_channels::{Markup, render_markdown};
 
 #[derive(serde::Deserialize)]
 struct Cases {

@@ -15,12 +15,6 @@ mod demonstration;
 mod serve;
 mod table;
 
-pub use serve::{CSP_CHAT, CSP_PAGE, routes, routes_framed};
+pub use demonstration::mark_as_demonstration;
+pub use serve::{CSP_CHAT, CSP_PAGE, planner_routes, routes, routes_framed, routes_framed_by};
 pub use table::{FILES, File, Kind};
-
-/// Shared with Tidegate's other crates, and not part of the interface.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::demonstration::mark_as_demonstration;
-    pub use crate::serve::{planner_routes, routes_framed_by};
-}

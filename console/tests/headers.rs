@@ -119,8 +119,7 @@ async fn paths_that_are_nobodys_are_not_ours() {
 
 #[tokio::test]
 async fn the_planner_serves_its_page_and_no_other() {
-    let get =
-        |path| tidegate_console::internal::planner_routes().oneshot(Request::get(path).body(Body::empty()).expect("a request"));
+    let get = |path| tidegate_console::planner_routes().oneshot(Request::get(path).body(Body::empty()).expect("a request"));
     let page = get("/").await.expect("it answers");
     assert_eq!(header(&page, "content-security-policy"), tidegate_console::CSP_PAGE);
     assert!(String::from_utf8(bytes(page).await).expect("text").contains("data-page=\"planner\""));

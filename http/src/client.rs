@@ -47,7 +47,7 @@ pub fn has_ca_certificates() -> bool {
 
 /// TLS settings that trust the system's certificates.
 pub fn tls() -> rustls::ClientConfig {
-    let provider = crate::internal::tls_provider();
+    let provider = crate::client::tls_provider();
     match rustls::ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions() {
         Ok(builder) => builder.with_root_certificates(Arc::clone(&ROOTS)).with_no_client_auth(),
         Err(error) => unreachable!("ring supports TLS 1.2 and 1.3: {error}"),
@@ -267,6 +267,12 @@ impl AsyncWrite for Stream {
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         Pin::new(&mut self.0).poll_shutdown(context)
     }
+}
+
+/// The cryptography of every TLS connection.
+#[expect(deprecated, reason = "ring has no post-quantum key exchange, but the other provider needs a second C build")]
+pub fn tls_provider() -> Arc<rustls::crypto::CryptoProvider> {
+    rustls::crypto::ring::default_provider().into()
 }
 
 #[cfg(test)]

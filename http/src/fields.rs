@@ -162,26 +162,22 @@ impl Fields {
     }
 
     /// As [`Self::object`]; an empty one when missing.
-    #[doc(hidden)]
     pub fn object_or_empty(&self, name: &'static str) -> Result<Self, Problem> {
         self.members.borrow_mut().entry(name).or_insert_with(|| Map::new().into());
         self.object(name)
     }
 
     /// As [`Self::prose`]; none when missing.
-    #[doc(hidden)]
     pub fn optional_prose(&self, name: &'static str, bytes: RangeInclusive<usize>) -> Result<Option<String>, Problem> {
         if self.has(name) { self.prose(name, bytes).map(Some) } else { self.optional_text(name, bytes) }
     }
 
     /// Any value, null included.
-    #[doc(hidden)]
     pub fn any(&self, name: &'static str) -> Result<Value, Problem> {
         self.take(name).ok_or_else(|| self.missing(name, "a value"))
     }
 
     /// A list of objects; empty when missing.
-    #[doc(hidden)]
     pub fn objects(&self, name: &'static str, count_max: usize) -> Result<Vec<Self>, Problem> {
         let wrong = || Problem::field(self.pointer(name), format!("expected an array of at most {count_max} objects"));
         let object = |(at, value)| match value {

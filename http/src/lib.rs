@@ -15,22 +15,12 @@ mod problem;
 pub mod schema;
 pub mod tls;
 
-pub use egress::Egress;
+use tidegate_model::TenantId;
+
+pub use egress::{Egress, connect};
 pub use problem::Problem;
 
-/// Shared with Tidegate's other crates, and not part of the interface.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::egress::connect;
-
-    /// An extension of a response: this node does not have the tenant and has changed nothing, so the request may be repeated at
-    /// the tenant's shard.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    pub struct Elsewhere(pub tidegate_model::TenantId);
-
-    /// The cryptography of every TLS connection.
-    #[expect(deprecated, reason = "ring has no post-quantum key exchange, but the other provider needs a second C build")]
-    pub fn tls_provider() -> std::sync::Arc<rustls::crypto::CryptoProvider> {
-        rustls::crypto::ring::default_provider().into()
-    }
-}
+/// An extension of a response: this node does not have the tenant and has changed nothing, so the request may be repeated at
+/// the tenant's shard.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Elsewhere(pub TenantId);

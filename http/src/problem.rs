@@ -151,7 +151,6 @@ impl Problem {
     }
 
     /// A problem that another node told, from its [`Self::body`].
-    #[doc(hidden)]
     pub fn told(body: Value) -> Self {
         let Value::Object(mut body) = body else { return Self::internal("another node returned an error that cannot be read") };
         let mut text = |name: &str| match body.remove(name) {

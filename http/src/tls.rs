@@ -21,7 +21,7 @@ pub fn client(ca_file: Option<&Path>) -> Result<Arc<rustls::ClientConfig>, Strin
     let Some(file) = ca_file else { return Ok(Arc::new(crate::client::tls())) };
     let mut roots = rustls::RootCertStore::empty();
     roots.add_parsable_certificates(certificates(file)?);
-    let builder = rustls::ClientConfig::builder_with_provider(crate::internal::tls_provider());
+    let builder = rustls::ClientConfig::builder_with_provider(crate::client::tls_provider());
     let builder = builder.with_safe_default_protocol_versions().map_err(|error| error.to_string())?;
     Ok(Arc::new(builder.with_root_certificates(roots).with_no_client_auth()))
 }
@@ -33,7 +33,7 @@ pub fn server(certificate_file: Option<&Path>, key_file: Option<&Path>) -> Resul
         (None, None) => return Ok(None),
         _ => return Err("needs both certificate_file and key_file".into()),
     };
-    let builder = rustls::ServerConfig::builder_with_provider(crate::internal::tls_provider());
+    let builder = rustls::ServerConfig::builder_with_provider(crate::client::tls_provider());
     let config =
         builder.with_safe_default_protocol_versions().and_then(|with| with.with_no_client_auth().with_single_cert(chain, key));
     config.map(|config| Some(Arc::new(config))).map_err(|error| error.to_string())

@@ -4,8 +4,7 @@ use crate::live::support::{POLICY, TENANT, WEB, config, fresh, node_with, tenant
 use crate::stops::first_blocked;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use tidegate_core::embed::{Agent, Call, Contact, Limits, Router};
-use tidegate_core::internal::share_with_log;
+use tidegate_core::embed::{Agent, Call, Contact, Limits, Router, share_with_log};
 use tidegate_journal::FaultyDisk;
 use tidegate_model::ConversationId;
 use tidegate_model::input::InboundAct;

@@ -19,7 +19,7 @@ use std::net::{SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
-use tidegate_feature::internal::{JobMonitor, JobRunner};
+use tidegate_feature::{JobMonitor, JobRunner};
 use tidegate_journal::RealDisk;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId, Wire, WireError};
@@ -206,7 +206,7 @@ pub async fn join(membership: &Membership, link: &Link, cells: Vec<(NodeConfig, 
     let mut cluster = tidegate_router::cluster::ClusterConfig::new(nodes, membership.me, entropy()?, &first.cell);
     cluster.placement = Some(dir.join("placement"));
     cluster.decides = membership.decides;
-    let joined = tidegate_listener::internal::join_cells(cells, cluster, link.carrier.clone()).await;
+    let joined = tidegate_listener::join_cells(cells, cluster, link.carrier.clone()).await;
     joined.context("the node did not join its cluster")
 }
 
@@ -242,7 +242,7 @@ pub(crate) async fn running_member(membership: &Membership, link: &Link) -> Opti
         let is_up = |id| link.carrier.wire.peers().iter().any(|peer| peer.node == id && peer.standing.is_up());
         let is_last = others.iter().all(|node| is_up(node.id)) || tokio::time::Instant::now() > until;
         for node in others.iter().filter(|node| is_up(node.id)) {
-            if tidegate_router::internal::restore::is_member(&*link.carrier, node.id).await {
+            if tidegate_router::cluster::is_member(&*link.carrier, node.id).await {
                 return Some(node.name.clone());
             }
         }
@@ -289,7 +289,7 @@ impl Carrier {
 
     fn describe(&self, membership: &Membership) {
         let description = serde_json::to_vec(&Description::of(membership)).unwrap_or_default();
-        tidegate_wire::internal::describe_to_probes(&self.wire, description);
+        tidegate_wire::describe_to_probes(&self.wire, description);
     }
 
     /// Trusts and calls the listed nodes, and no others. Edges do not call each other.

@@ -6,15 +6,15 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
-use tidegate_feature::internal::JobRunner;
+use tidegate_feature::JobRunner;
 use tidegate_history::History;
 use tidegate_model::TenantId;
+use tidegate_people::{Lifecycle, lifecycle_of};
 use tidegate_router::documents::Documents;
 use tidegate_router::files;
 use tidegate_router::http::Api;
-use tidegate_router::internal::{Lifecycle, lifecycle_of};
 use tidegate_router::replicated::tenant_of_file;
-use tidegate_services::internal::Features;
+use tidegate_services::Features;
 use tokio::sync::watch;
 
 /// Whether this node knows of a tenant's deletion.
@@ -35,12 +35,12 @@ pub(crate) fn may_be_deleted(
 /// Carries out suspensions and deletions on this node.
 pub(crate) fn start(api: &Api, history: History, features: Arc<Features>, dir: &Path, jobs: &JobRunner) {
     let dir = dir.to_owned();
-    tidegate_router::internal::carry_out_deletions(
+    tidegate_router::http::carry_out_deletions(
         api,
         Arc::new(move |tenants: &BTreeSet<TenantId>, policies: &BTreeSet<String>| {
             remove_files(&dir, tenants, policies)?;
             features.remove_tenants(tenants)?;
-            Ok(tidegate_history::internal::remove_tenants(&history, tenants.iter().copied())?)
+            Ok(tidegate_history::remove_tenants(&history, tenants.iter().copied())?)
         }),
         jobs,
     );

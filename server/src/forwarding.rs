@@ -5,14 +5,13 @@ use futures_util::future::BoxFuture;
 use serde_json::json;
 use std::sync::Arc;
 use tidegate_http::Problem;
-use tidegate_listener::internal::{self, Location, Name};
-use tidegate_model::internal::ShardId;
-use tidegate_model::{NodeId, TenantId};
+use tidegate_listener::{Location, Name};
+use tidegate_model::{NodeId, ShardId, TenantId};
 use tidegate_router::gauge::Gauges;
 use tidegate_wire::NodeWire;
 use tokio::sync::watch;
 
-pub(crate) use tidegate_listener::internal::Forwarder;
+pub(crate) use tidegate_listener::Forwarder;
 
 struct Routes(Arc<Shards>);
 
@@ -20,7 +19,7 @@ pub(crate) fn start(shards: Arc<Shards>, gauges: &Gauges) -> Arc<Forwarder> {
     Forwarder::new(Box::new(Routes(shards)), gauges)
 }
 
-impl internal::Directory for Routes {
+impl tidegate_listener::Directory for Routes {
     fn is_sharded(&self) -> bool {
         self.0.is_sharded()
     }

@@ -12,10 +12,10 @@ use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 use tidegate_journal::RealDisk;
-use tidegate_model::internal::ShardId;
+use tidegate_model::ShardId;
 use tidegate_router::cell::CellConfig;
-use tidegate_router::cluster::ClusterConfig;
-use tidegate_router::internal::growth::{GrowthError, replicate_hooks, replicate_log, replicate_notes, share_keys};
+use tidegate_router::cluster::{ClusterConfig, GrowthError, replicate_hooks, replicate_log, replicate_notes};
+use tidegate_router::keys::share_keys;
 
 const UNFINISHED: &str = "converted.tmp";
 const LOG: &str = "cluster";

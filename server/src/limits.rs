@@ -7,13 +7,12 @@ use crate::resources::{Follower, InForce};
 use futures_util::future::BoxFuture;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
-use tidegate_ai_agents::internal::Agents;
+use tidegate_ai_agents::Agents;
 use tidegate_history::History;
 use tidegate_model::{AccountId, ClassName, TenantId};
 use tidegate_router::admission::Admission;
 use tidegate_router::blobs::Files;
 use tidegate_router::http::Api;
-use tidegate_router::internal::{allow_drills, set_admission_share, set_file_quota};
 
 /// Those parts. The resources drop it when the node drains.
 pub(crate) struct Limits {
@@ -46,16 +45,16 @@ impl Limits {
         let quotas = now.quotas.clone().unwrap_or_default();
         if let Some(admission) = &self.admission {
             let (weight, priority) = admission_share(now);
-            set_admission_share(admission, tenant, weight, &priority);
+            admission.set_share(tenant, weight, &priority);
         }
         self.file_room.set_quota(tenant, quotas.files_mib);
         for files in &self.files {
-            set_file_quota(files.store(), tenant, Some(self.file_room.quota(tenant)));
+            files.store().set_quota(tenant, Some(self.file_room.quota(tenant)));
         }
         if let Some(sockets) = self.sockets.upgrade() {
-            tidegate_channels::internal::set_session_rate(&sockets, tenant, quotas.web_sessions_per_second);
+            sockets.set_session_rate(tenant, quotas.web_sessions_per_second);
         }
-        allow_drills(&self.api, tenant, quotas.drills);
+        self.api.allow_drills(tenant, quotas.drills);
     }
 }
 
@@ -66,11 +65,7 @@ impl Follower for Limits {
             ai.set(tenant, &now.ai, &classes_for_people(tenant, &now.accounts));
         }
         self.set_quotas(tenant, now);
-        tidegate_history::internal::set_retention(
-            &self.history,
-            tenant,
-            now.retention.unwrap_or_default().kept(now.quotas.as_ref()),
-        );
+        tidegate_history::set_retention(&self.history, tenant, now.retention.unwrap_or_default().kept(now.quotas.as_ref()));
         Box::pin(std::future::ready(()))
     }
 }

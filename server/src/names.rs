@@ -9,11 +9,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::NameTable;
-use tidegate_channels::internal::{reset_agent_names, set_ai_timelines};
 use tidegate_core::Tenant;
-use tidegate_core::internal::ai_timelines;
 use tidegate_core::policy::WholePolicy;
-use tidegate_feature::internal::{Job, JobRunner, blocking};
+use tidegate_core::tenant::ai_timelines;
+use tidegate_feature::{Job, JobRunner, blocking};
 use tidegate_history::History;
 use tidegate_model::codec::{self, Precedence};
 use tidegate_model::input::{Admin, Input};
@@ -104,11 +103,11 @@ impl Names {
         }
         let mut is_done = true;
         for tenant in tenants {
-            reset_agent_names(&self.table, tenant);
+            self.table.reset_agent_names(tenant);
             if !cells.of(tenant).has_tenant(tenant) {
                 self.stale.lock().absent.extend((!cells.is_deleted(tenant)).then_some(tenant));
-                tidegate_channels::internal::declare_names(&self.table, tenant, &[]);
-                set_ai_timelines(&self.table, tenant, BTreeMap::new());
+                self.table.declare(tenant, &[]);
+                self.table.set_ai_timelines(tenant, BTreeMap::new());
             } else if self.read(cells.of(tenant), tenant).await.is_none() {
                 self.stale.lock().tenants.insert(tenant);
                 is_done = false;
@@ -124,18 +123,18 @@ impl Names {
             machine.policy().into_iter().flat_map(declared_in).cloned().chain(undeclared).collect()
         };
         let (mut names, timelines) = node.query(tenant, move |machine| (question(machine), ai_timelines(machine))).await.ok()?;
-        set_ai_timelines(&self.table, tenant, timelines);
+        self.table.set_ai_timelines(tenant, timelines);
         // A deleted tenant has no names, and no desk.
         if !names.is_empty() {
             let desk = node.desk(tenant).await?;
             names.extend(desk.pause.iter().chain(&desk.decline).map(|reason| reason.code.clone()));
         }
-        tidegate_channels::internal::declare_names(&self.table, tenant, &names);
+        self.table.declare(tenant, &names);
         Some(())
     }
 
     fn read_again(&self, tenant: TenantId) {
-        reset_agent_names(&self.table, tenant);
+        self.table.reset_agent_names(tenant);
         self.stale.lock().tenants.insert(tenant);
         self.wanted.notify_one();
     }

@@ -6,11 +6,10 @@ use futures_util::future::BoxFuture;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_model::internal::ShardId;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId};
-use tidegate_model::{Millis, NodeId, TenantId};
-use tidegate_router::http::Api;
-use tidegate_router::internal::shards::{self as port, DirectoryError, ListedShard, Placement};
+use tidegate_model::{Millis, NodeId, ShardId, TenantId};
+use tidegate_people::{DirectoryError, ListedShard, Placement};
+use tidegate_router::http::{Api, shards as port};
 use tokio::sync::Semaphore;
 
 /// Requests of other shards that a node works on at once.

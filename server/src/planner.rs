@@ -16,7 +16,7 @@ use axum::routing::any;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use tidegate_http::Problem;
-use tidegate_workforce::internal::{self as workforce, Caller, Context, Error, Jobs, Language, LocalStore, Records};
+use tidegate_workforce::{Caller, Context, Error, Jobs, Language, LocalStore, Records};
 use tokio::net::TcpListener;
 
 const API: &str = "/v1/tenants/1/workforce/";
@@ -65,7 +65,7 @@ impl Planner {
     pub async fn serve(self, shutdown: impl Future<Output = ()> + Send + 'static) -> anyhow::Result<()> {
         let jobs = self.host.jobs.clone();
         let routes = Router::new().route(&format!("{API}{{*path}}"), any(operate)).with_state(self.host);
-        let routes = routes.merge(tidegate_console::internal::planner_routes());
+        let routes = routes.merge(tidegate_console::planner_routes());
         let routes = routes.layer(middleware::from_fn_with_state(self.guard, guard));
         let served = listener::serve(self.listener, Admission::start(HttpSettings::default())?, None, routes, shutdown).await;
         jobs.cancel_all();
@@ -127,8 +127,8 @@ async fn operate(
     Query(query): Query<Vec<(String, String)>>,
     request: Request,
 ) -> Response {
-    let language = workforce::language_of(text(request.headers(), header::ACCEPT_LANGUAGE).unwrap_or_default());
-    let Some((operation, params)) = workforce::find(request.method().as_str(), &path) else {
+    let language = tidegate_workforce::language_of(text(request.headers(), header::ACCEPT_LANGUAGE).unwrap_or_default());
+    let Some((operation, params)) = tidegate_workforce::find(request.method().as_str(), &path) else {
         return Problem::of("no-such-route", "the planner has no such operation").into_response();
     };
     let Ok(body) = to_bytes(request.into_body(), operation.body_bytes_max()).await else {
@@ -136,14 +136,14 @@ async fn operate(
     };
     let caller = Caller { id: "planner".to_owned(), plans: true, approves: true, ..Caller::default() };
     let cx = Context { tenant: 1, caller, language, now_ms: wall_ms() as i64, store, centre: None, jobs };
-    let call = move || operation.call(&cx, &workforce::Request { params, query }, body.into());
+    let call = move || operation.call(&cx, &tidegate_workforce::Request { params, query }, body.into());
     let mut response = match tokio::task::spawn_blocking(call).await.unwrap_or_else(|error| Err(Error::internal(error))) {
-        Ok(workforce::Response::Json(bytes)) => ([(header::CONTENT_TYPE, "application/json")], bytes).into_response(),
-        Ok(workforce::Response::File(file)) => {
+        Ok(tidegate_workforce::Response::Json(bytes)) => ([(header::CONTENT_TYPE, "application/json")], bytes).into_response(),
+        Ok(tidegate_workforce::Response::File(file)) => {
             let headers = [(header::CONTENT_TYPE, file.media_type.to_owned()), (header::CONTENT_DISPOSITION, file.disposition())];
             (headers, file.bytes).into_response()
         }
-        Ok(workforce::Response::Empty) => StatusCode::NO_CONTENT.into_response(),
+        Ok(tidegate_workforce::Response::Empty) => StatusCode::NO_CONTENT.into_response(),
         Err(error) => problem(&error, language),
     };
     response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));

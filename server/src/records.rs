@@ -4,8 +4,9 @@ use crate::upgrade::convert;
 use anyhow::Context;
 use std::path::Path;
 use std::sync::Arc;
+use tidegate_router::cluster::keep_records;
+use tidegate_router::documents::WithRecords as _;
 use tidegate_router::documents::{self, Documents};
-use tidegate_router::internal::records::{WithRecords as _, keep_records};
 use tidegate_router::node::Cells;
 
 /// The documents of a data directory. A single node imports them at once, if it has not yet.

@@ -4,18 +4,16 @@ use crate::shards::{Shards, State};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_model::internal::ShardId;
 use tidegate_model::port::{BoxFuture, Ingress, SeatPort, SeatSink, Watch};
-use tidegate_model::{ConversationId, NodeId, SeatId, TenantId};
-use tidegate_remote::internal::{Backend, DeskMemory, Directory};
+use tidegate_model::{ConversationId, NodeId, SeatId, ShardId, TenantId};
+use tidegate_remote::{Backend, DeskMemory, Directory};
 use tidegate_router::actors::SeatKey;
 use tidegate_router::admission::Admission;
 use tidegate_router::gauge::Gauges;
-use tidegate_router::internal::{has_contact, watch_desk};
 use tidegate_router::node::Cells;
 use tokio::sync::watch;
 
-pub(crate) use tidegate_remote::internal::RoutedPorts;
+pub(crate) use tidegate_remote::RoutedPorts;
 
 /// How long the desks of a link that has ended have to appear at another node.
 const DESKS_RETURN_WITHIN: Duration = Duration::from_secs(1);
@@ -89,7 +87,7 @@ impl Backend for Local {
     }
 
     fn has_contact(&self, tenant: TenantId, conversation: ConversationId) -> bool {
-        has_contact(&self.cells, tenant, conversation)
+        self.cells.has_contact(tenant, conversation)
     }
 
     fn has_desk(&self, tenant: TenantId, seat: SeatId) -> bool {
@@ -97,7 +95,7 @@ impl Backend for Local {
     }
 
     fn watch_desk(&self, tenant: TenantId, seat: SeatId, sink: Arc<dyn SeatSink>, memory: DeskMemory) -> Box<dyn Watch> {
-        watch_desk(&self.cells, SeatKey { tenant, seat }, sink, memory)
+        self.cells.watch_desk(SeatKey { tenant, seat }, sink, memory)
     }
 
     fn desks_lost(&self, desks: Vec<(TenantId, SeatId)>) {

@@ -1,4 +1,4 @@
 //! "Did you mean" hints for mistyped names in a configuration.
 
-pub(crate) use tidegate_services::internal::did_you_mean;
-pub use tidegate_services::internal::unknown;
+pub(crate) use tidegate_services::did_you_mean;
+pub use tidegate_services::unknown;

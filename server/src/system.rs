@@ -1,3 +1,3 @@
 //! The system's clock and random numbers.
 
-pub use tidegate_services::internal::{random, random_token, wall_ms};
+pub use tidegate_services::{random, random_token, wall_ms};

@@ -1,12 +1,13 @@
 //! Says which records a tenant's documents become when they are imported into the record store.
 
-use tidegate_campaigns::internal::split_do_not_call;
-use tidegate_feature::internal::kinds::{self, Kind};
+use tidegate_campaigns::split_do_not_call;
+use tidegate_feature::kinds;
+use tidegate_feature::kinds::Kind;
 use tidegate_model::TenantId;
-use tidegate_router::internal::document_kind;
-use tidegate_router::internal::records::Row;
+use tidegate_router::documents::kind_of as document_kind;
 use tidegate_router::replicated::Object;
-use tidegate_services::internal::Family;
+use tidegate_services::Family;
+use tidegate_store::records::Row;
 
 pub(crate) fn convert(tenant: TenantId, mut objects: Vec<Object>) -> Vec<Row> {
     let mut rows = Vec::new();

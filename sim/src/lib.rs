@@ -51,7 +51,7 @@ pub mod kernel;
 pub mod scenario;
 pub mod workload;
 
-mod ahead;
+pub mod ahead;
 pub mod floor;
 pub mod run;
 
@@ -61,7 +61,6 @@ pub mod trace;
 pub mod bank;
 pub mod twin;
 
-#[doc(hidden)]
 pub mod calendar;
 pub mod calibrate;
 pub mod erlang;
@@ -69,31 +68,3 @@ pub mod forecast;
 pub mod output;
 
 pub mod report;
-
-/// What the workspace's other crates need. It is no part of the stable API.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::calibrate::history::{
-        Latest, breaks_follow_queue, day_without_agents, handle_factor, logged_work, only_classes, take_agents, tally_within,
-    };
-    pub use crate::calibrate::read::journal::{from_named_records, queue_by_number};
-    pub use crate::forecast::incidents::{disagreeing_days, level_changes};
-    pub use crate::forecast::intraday::{Counted, Level};
-    pub use crate::forecast::irregular::{NewHours, hours_changed, leave_out_empty_days, lone_days};
-    pub use crate::forecast::one_off::one_off_openings;
-    pub use crate::forecast::trend::Trend;
-    pub use crate::scenario::pauses::{ByPhase, Pauses};
-    pub use crate::scenario::serving::{can_serve, may_get, queues};
-
-    /// Outbound campaigns in scenarios, and their results.
-    pub mod campaigns {
-        pub use crate::floor::dialler::CampaignOutcome;
-        pub use crate::run::campaigns::{CampaignReport, CampaignRuns};
-        pub use crate::scenario::campaign::{Campaign, Mode, Retries, Threshold, Window};
-    }
-
-    /// The look-ahead.
-    pub mod ahead {
-        pub use crate::ahead::*;
-    }
-}

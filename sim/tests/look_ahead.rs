@@ -8,11 +8,11 @@ use std::fmt::Write;
 use tidegate_core::policy::WholePolicy;
 use tidegate_model::policy::{AgentProfile, Requirement};
 use tidegate_model::{ClassName, Level, Timestamp};
-use tidegate_sim::floor::{Happened, Setup};
-use tidegate_sim::internal::ahead::{
+use tidegate_sim::ahead::{
     Figures, Forecast, ForecastError, HORIZON_MS, History, Kind, Member, Open, Proposal, Question, QueueState, Range, Snapshot,
     Spell, Traffic, forecast,
 };
+use tidegate_sim::floor::{Happened, Setup};
 use tidegate_sim::scenario::parse;
 
 const NOW: u64 = 3_600_000;

@@ -14,20 +14,19 @@ use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::path::Path;
 use std::sync::Arc;
-use tidegate_ai::Faqs;
-use tidegate_ai::internal::{Answer, Answerer, Answering, Audience, Finding as Outcome, Matching};
 use tidegate_ai::mind::Question;
+use tidegate_ai::{Answer, Answerer, Answering, Audience, Faqs, Finding as Outcome, Matching};
+use tidegate_ai_agents::{DOWNLOAD_BYTES, HUGGING_FACE, ModelSource, embedder_in, install_model};
+use tidegate_answers::Thresholds;
 use tidegate_answers::answer::Answers;
 use tidegate_answers::classify::Totals;
 use tidegate_answers::containment::{Containment, End, Talk};
 use tidegate_answers::dialogue::{Dialogue, Patience, Turn};
-use tidegate_answers::faq::{Faq, Finding};
-use tidegate_answers::internal::{Action, Thresholds};
+use tidegate_answers::faq::{Action, Faq, Finding};
 use tidegate_answers::review::Side;
 use tidegate_answers::signals::{Language, Signals};
 use tidegate_model::{ConversationId, TenantId};
 use tidegate_server::ai::read_faq;
-use tidegate_server::internal::{DOWNLOAD_BYTES, HUGGING_FACE, ModelSource, embedder_in, install_model};
 
 pub fn run(command: &Command, lang: Lang) -> Result<(), Failure> {
     match command {
@@ -126,7 +125,7 @@ async fn find(answers: Answers, question: &str, flags: &Embeddings) -> Result<An
             "answer_similarity": thresholds.answer_similarity, "answer_lead": thresholds.answer_lead,
             "offer_similarity": thresholds.offer_similarity,
         });
-        answerer.embedder = Some(Arc::new(tidegate_server::internal::embedder(settings).map_err(Failure::Input)?));
+        answerer.embedder = Some(Arc::new(tidegate_server::config::embedder(settings).map_err(Failure::Input)?));
     }
     let failed = |cause: String| Failure::check(format!("the embedding model failed: {cause}; check its address, name and key"));
     answerer.prepare().await.map_err(|error| failed(error.to_string()))?;

@@ -15,7 +15,7 @@ use tidegate_router::http;
 pub fn run(command: &Api) -> Result<(), Failure> {
     match command {
         Api::Openapi => {
-            let text = http::openapi_text(Some(tidegate_server::internal::openapi()));
+            let text = http::openapi_text(Some(tidegate_server::openapi()));
             super::heard(std::io::stdout().lock().write_all(text.as_bytes()))
         }
         Api::Problems { dir: None } => super::heard(std::io::stdout().lock().write_all(problems_page().as_bytes())),

@@ -14,7 +14,7 @@ use std::io::Write;
 use std::path::PathBuf;
 use tidegate_exchange::Kind;
 use tidegate_plan::backtest::{self as library, BacktestError, Comparison, Days, Metrics, Models, Options};
-use tidegate_plan::internal::{Rolling, rolling};
+use tidegate_plan::backtest::{Rolling, rolling};
 use tidegate_sim::calibrate::History;
 
 /// `tidegate backtest`.

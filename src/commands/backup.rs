@@ -15,11 +15,11 @@ use serde_json::json;
 use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use tidegate_server::backup::{Holds, Manifest, Part, Place, check_keys, check_replaceable, copy, free, is_empty, needed};
-use tidegate_server::internal::{
-    BackupBucket, Installation, LaterRemovals, ShardPart, give_to_node, rebuild_with_removals, removals_in, restore_with_removals,
-};
-use tidegate_server::internal::{keep_departed_keys, keep_keys_from_before_growth, keys_from_before_growth};
+use tidegate_server::BackupBucket;
+use tidegate_server::backup::restore_with_removals;
+use tidegate_server::backup::{Holds, Installation, LaterRemovals, Manifest, Part, Place, ShardPart, check_keys};
+use tidegate_server::backup::{check_replaceable, copy, free, give_to_node, is_empty, keep_departed_keys};
+use tidegate_server::backup::{keep_keys_from_before_growth, keys_from_before_growth, needed, rebuild_with_removals, removals_in};
 use tidegate_server::system::wall_ms;
 use tidegate_sim::calibrate::DayNumber;
 

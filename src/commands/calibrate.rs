@@ -12,18 +12,17 @@ use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use std::collections::BTreeMap;
 use std::fmt::Write;
+use tidegate_ai_agents::AiConfig;
 use tidegate_model::QueueName;
 use tidegate_model::name::written_symbol;
 use tidegate_model::record::Exit;
 use tidegate_server::ai::trust;
 use tidegate_server::config::{self, Environment};
-use tidegate_server::internal::AiConfig;
 use tidegate_sim::calibrate::contact::WEEKDAYS;
 use tidegate_sim::calibrate::machines::{FittedIntent, FittedMachines, Watch};
-use tidegate_sim::calibrate::read::ReadReport;
+use tidegate_sim::calibrate::read::{ReadReport, from_named_records};
 use tidegate_sim::calibrate::scenario::{ordinary_day, ordinary_week};
 use tidegate_sim::calibrate::{Calibration, DayNumber, Estimate, FittedClass, Tally, calibrate};
-use tidegate_sim::internal::from_named_records;
 use tidegate_sim::kernel::Streams;
 
 pub fn run(args: &Calibrate, environment: &Environment, lang: Lang) -> Result<(), Failure> {

@@ -17,8 +17,7 @@ use tidegate_plan::compare::{Comparison, Contender, Figures, Question, Selection
 use tidegate_plan::merit::{Goal, Objective};
 use tidegate_plan::tune::Change;
 use tidegate_report::ComparisonPage;
-use tidegate_sim::internal::campaigns::CampaignReport;
-use tidegate_sim::run::Figure;
+use tidegate_sim::run::{CampaignReport, Figure};
 
 pub fn run(args: &Compare, lang: Lang) -> Result<(), Failure> {
     results::check_place(args.report.as_deref())?;

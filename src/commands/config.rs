@@ -63,7 +63,7 @@ pub fn run(command: &Config, environment: &Environment, lang: Lang) -> Result<()
         }
         Config::Export { dir, tenant, node } => export(dir, *tenant, node, lang),
         Config::Schema { scenario: true, .. } => print_json(&tidegate_sim::scenario::schema()),
-        Config::Schema { policy: true, .. } => print_json(&tidegate_core::internal::policy_schema().to_value()),
+        Config::Schema { policy: true, .. } => print_json(&tidegate_core::policy::policy_schema().to_value()),
         Config::Schema { .. } => print_json(&config::schema()),
         Config::Example { policy } => {
             heard(write!(std::io::stdout(), "{}", if *policy { config::EXAMPLE_POLICY } else { config::EXAMPLE }))

@@ -9,7 +9,7 @@ use serde_json::json;
 use std::path::PathBuf;
 use std::time::Duration;
 use tidegate_server::config::{self, Environment};
-use tidegate_server::internal::{Finding, Verdict, diagnose};
+use tidegate_server::{Finding, Verdict, diagnose};
 
 #[derive(Debug, Args)]
 pub(crate) struct Doctor {

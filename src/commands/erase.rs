@@ -14,14 +14,14 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
+use tidegate_identity::Identity;
 use tidegate_journal::RealDisk;
 use tidegate_model::TenantId;
 use tidegate_model::ids::{ConversationId, CustomerId};
-use tidegate_router::http::customer_of;
-use tidegate_router::internal::{Identity, Subject};
+use tidegate_router::http::{Subject, customer_of};
 use tidegate_router::keys::Whom;
 use tidegate_server::data_dir::log::log_directory;
-use tidegate_server::internal::StoppedNode;
+use tidegate_server::server::StoppedNode;
 
 /// Who is to be erased.
 #[derive(Debug, Clone)]

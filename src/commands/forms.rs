@@ -8,7 +8,7 @@ use clap::Subcommand;
 use serde_json::json;
 use std::io::{Read, Write};
 use std::path::{Path, PathBuf};
-use tidegate_answers::internal::form::{Coverage, FILE_BYTES_MAX, Finding, Form};
+use tidegate_answers::form::{Coverage, FILE_BYTES_MAX, Finding, Form};
 use tidegate_core::policy::WholePolicy;
 
 /// `tidegate forms`.

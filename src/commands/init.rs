@@ -129,9 +129,8 @@ fn create(dir: &Path, config: String, lang: Lang, created: &mut Vec<PathBuf>) ->
     let data = dir.join(DATA);
     DirBuilder::new().mode(0o700).create(&data).with_context(|| format!("{} cannot be created", data.display()))?;
     created.push(data.clone());
-    tidegate_server::internal::request_first_inbox(&data, INBOX)
-        .with_context(|| format!("{} cannot be written", data.display()))?;
-    tidegate_server::internal::invite_first_administrator(&data)
+    tidegate_server::request_first_inbox(&data, INBOX).with_context(|| format!("{} cannot be written", data.display()))?;
+    tidegate_server::data_dir::secret::invite_first_administrator(&data)
 }
 
 /// A path as one argument in a POSIX shell.

@@ -9,7 +9,7 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::path::Path;
-use tidegate_server::internal::read_verdicts;
+use tidegate_server::data_dir::read_verdicts;
 
 /// Texts that are wanted, by tenant, conversation and number.
 type Wanted = BTreeMap<(u64, String, u64), Option<String>>;

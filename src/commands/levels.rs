@@ -11,11 +11,11 @@ use anyhow::{Context, anyhow};
 use clap::Args;
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use tidegate_core::internal::LevelledAgent;
+use tidegate_core::policy::LevelledAgent;
 use tidegate_plan::backtest::BacktestError;
-use tidegate_plan::internal::levels::{self, AiContact, Evaluation, Options, Proposal, Verdict};
-use tidegate_sim::calibrate::History;
-use tidegate_sim::internal::take_agents;
+use tidegate_plan::levels;
+use tidegate_plan::levels::{AiContact, Evaluation, Options, Proposal, Verdict};
+use tidegate_sim::calibrate::{History, take_agents};
 
 /// With a smaller share of identified customers, the output warns.
 const RESOLUTION_KNOWN_MIN: f64 = 0.2;
@@ -75,7 +75,7 @@ fn named_seat(text: &str) -> Result<(String, LevelledAgent), String> {
 
 pub(crate) fn run(args: &Levels, lang: Lang) -> Result<(), Failure> {
     let read =
-        |file: &PathBuf| tidegate_server::internal::read_utf8(file).with_context(|| format!("{} cannot be read", file.display()));
+        |file: &PathBuf| tidegate_server::config::read_utf8(file).with_context(|| format!("{} cannot be read", file.display()));
     let policy = args.policy.as_ref().map(read).transpose().map_err(Failure::Input)?;
     let mut log = History::default();
     let (_, input) =

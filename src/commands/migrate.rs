@@ -10,8 +10,7 @@ use indicatif::ProgressBar;
 use serde_json::{Map, Value, json};
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
-use tidegate_history::internal::{Migration, MigrationError, has_live_writer, migrate, rewind};
-use tidegate_history::{DIRECTORY, Database, Error, FILE};
+use tidegate_history::{DIRECTORY, Database, Error, FILE, Migration, MigrationError, has_live_writer, migrate, rewind};
 use tidegate_journal::RealDisk;
 use tidegate_server::config::{self, Environment};
 
@@ -50,7 +49,7 @@ fn run_rewind(args: &Arguments, environment: &Environment, lang: Lang) -> Result
         let problem = lang.say("this directory was not restored or rebuilt", "该目录未经恢复或重建");
         Failure::Input(anyhow!("{}: {problem}", dir.display()))
     };
-    let shard = dir.is_dir().then(|| tidegate_server::internal::shard_of(&checked).unwrap_or_default()).ok_or_else(not_restored)?;
+    let shard = dir.is_dir().then(|| checked.shard().unwrap_or_default()).ok_or_else(not_restored)?;
     let _stopped = lock(dir)?;
     if has_live_writer(&checked.history, shard) == Ok(true) {
         return Err(Failure::check("a running node still writes this history; stop it first"));

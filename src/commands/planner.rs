@@ -9,7 +9,7 @@ use serde_json::json;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use tidegate_server::listener::bind;
-use tidegate_workforce::internal::{Language, LocalStore};
+use tidegate_workforce::{Language, LocalStore};
 use tokio::signal::unix::{SignalKind, signal};
 
 /// A fixed port keeps bookmarks and the browser's settings valid.
@@ -56,7 +56,7 @@ async fn serve(args: &Planner, dir: &Path, store: LocalStore, lang: Lang) -> any
         bound => bound,
     };
     let listener = listener.with_context(|| format!("cannot listen on {address}; is it in use?"))?;
-    let planner = tidegate_server::internal::Planner::new(listener, store)?;
+    let planner = tidegate_server::Planner::new(listener, store)?;
     let mut terminate = signal(SignalKind::terminate()).context("signals")?;
     let mut interrupt = signal(SignalKind::interrupt()).context("signals")?;
     let link = planner.link();

@@ -18,7 +18,7 @@ use tidegate_model::{ConversationId, TenantId};
 
 pub fn run(args: &Review, lang: Lang) -> Result<(), Failure> {
     let shown = args.rules.display();
-    let text = tidegate_server::internal::read_utf8(&args.rules)
+    let text = tidegate_server::config::read_utf8(&args.rules)
         .with_context(|| format!("{shown} cannot be read"))
         .map_err(Failure::Input)?;
     let reviewer = Reviewer::read(&text).map_err(|error| Failure::Input(anyhow!("{shown}: {error}")))?;

@@ -23,9 +23,9 @@ use tidegate_router::auth::Role;
 use tidegate_router::http::{Rate, RateLimits};
 use tidegate_server::channels::web::Web;
 use tidegate_server::config::{self, Checked, Environment};
-use tidegate_server::internal::{Edge, must_restart};
+use tidegate_server::server::must_restart;
 use tidegate_server::system::random_token;
-use tidegate_server::{Account, ReloadError, Server, backup};
+use tidegate_server::{Account, Edge, ReloadError, Server, backup};
 use tokio::signal::unix::{SignalKind, signal};
 
 /// The account of `--smtp`, and where in the data directory its replies go.
@@ -129,7 +129,7 @@ async fn serve(
         }
     };
     if let Some(tenant) = first_tenant.filter(|_| inboxes.is_empty()) {
-        inboxes = tidegate_server::internal::inbox_names(&server, tenant);
+        inboxes = server.inbox_names(tenant);
     }
     let base = server.base();
     if let Some(platform) = &platform {

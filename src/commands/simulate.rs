@@ -21,10 +21,8 @@ use tidegate_model::ReasonName;
 use tidegate_model::policy::{Closed, Queue};
 use tidegate_model::record::Exit;
 use tidegate_sim::floor::{DemandOutcome, Replication, Setup};
-use tidegate_sim::internal::campaigns::CampaignReport;
-use tidegate_sim::run::{
-    Crew, DemandReport, FairnessGoal, Figure, GoalReport, Outcome, RunConfig, Steady, WaitReport, observations, simulate,
-};
+use tidegate_sim::run::{CampaignReport, Crew, DemandReport, FairnessGoal, Figure, GoalReport, Outcome, RunConfig, Steady};
+use tidegate_sim::run::{WaitReport, observations, simulate};
 use tidegate_sim::scenario::{Scenario, parse};
 
 pub fn run(args: &Simulate, lang: Lang) -> Result<(), Failure> {
@@ -141,7 +139,7 @@ pub struct Texts {
 /// Reads a scenario and its policy, or the one that is named instead.
 pub fn texts(path: &Path, policy: Option<&Path>) -> anyhow::Result<Texts> {
     let file = path.display();
-    let text = tidegate_server::internal::read_utf8(path)
+    let text = tidegate_server::config::read_utf8(path)
         .with_context(|| format!("{file} cannot be read; name a scenario file (TOML, UTF-8)"))?;
     of_text(path, text, policy)
 }
@@ -172,7 +170,7 @@ pub fn config_sha256(scenario: &[u8], policy: &[u8]) -> String {
 /// A policy file's name as errors show it, and its text.
 pub fn policy_text(path: &Path) -> anyhow::Result<(String, String)> {
     let shown = path.display().to_string();
-    let text = tidegate_server::internal::read_utf8(path)
+    let text = tidegate_server::config::read_utf8(path)
         .with_context(|| format!("{shown} cannot be read; name a policy file (TOML, UTF-8)"))?;
     Ok((shown, text))
 }

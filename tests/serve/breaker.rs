@@ -6,9 +6,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_ai::gate::GateLimits;
-use tidegate_ai::internal::{Answer, Answering, Audience, Finding};
 use tidegate_ai::mind::{Fault, Question};
-use tidegate_ai::{AiAgent, Modes, Ports, serve};
+use tidegate_ai::{AiAgent, Answer, Answering, Audience, Finding, Modes, Ports, serve};
 use tidegate_answers::dialogue::{Found, Mode, Patience};
 use tidegate_journal::RealDisk;
 use tidegate_model::codec::Entry;

@@ -11,14 +11,14 @@ use std::future::ready;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_answers::dialogue::{Found, Mode};
-use tidegate_answers::internal::{
+use tidegate_answers::{
     CHOICES_MAX, EntryRef, Excerpt, Formula, Matches, Meanings, covers, entries, entry_texts, first_matter, follow_up, has_subject,
     match_entries, other_matters, without_codes,
 };
 use tidegate_model::port::BoxFuture;
 use tidegate_model_client::assist::{Costly, SOURCES_MAX, summary};
 use tidegate_model_client::client::{Client, NoAnswer};
-use tidegate_model_client::internal::{PictureError, describe};
+use tidegate_model_client::{PictureError, describe};
 
 /// Added to the client's own limit, so that the client's error is the one reported.
 const BEYOND_MODEL: Duration = Duration::from_secs(5);

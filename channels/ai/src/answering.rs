@@ -5,10 +5,11 @@ use crate::mind::{Fault, Line, Question};
 use std::future::ready;
 use std::time::Duration;
 use tidegate_answers::dialogue::{Found, Mode};
-use tidegate_answers::internal::{Action, EntryRef, Excerpt};
+use tidegate_answers::faq::Action;
+use tidegate_answers::{EntryRef, Excerpt};
 use tidegate_model::port::BoxFuture;
+use tidegate_model_client::PictureError;
 use tidegate_model_client::assist::Costly;
-use tidegate_model_client::internal::PictureError;
 
 pub(crate) const TIMEOUT_WITHOUT_MODEL: Duration = Duration::from_secs(20);
 

@@ -6,8 +6,7 @@
 //! for himself. It refuses to know ports and clocks.
 
 use tidegate_answers::dialogue::LABELS;
-use tidegate_answers::internal::wants_person;
-use tidegate_answers::signals::{Aside, Language, Mood, Signals, Topics};
+use tidegate_answers::signals::{Aside, Language, Mood, Signals, Topics, wants_person};
 use tidegate_model::output::{About, HandOver, HandOverReason, Item};
 use tidegate_model::port::{Standing, TranscriptItem};
 use tidegate_model::{Millis, SeatId};

@@ -9,8 +9,7 @@
 use std::time::Duration;
 use tidegate_model::allowance::Allowances;
 use tidegate_model::{Millis, Timestamp};
-use tidegate_model_client::gate::Breaker;
-use tidegate_model_client::internal::AdaptiveLimit;
+use tidegate_model_client::gate::{AdaptiveLimit, Breaker};
 
 /// What bounds a mind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

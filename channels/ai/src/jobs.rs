@@ -6,12 +6,13 @@ use crate::services::{Services, ToolOutcome, ToolRequest};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_answers::dialogue::{Found, Reason};
-use tidegate_answers::internal::{Action, entries, match_entries};
+use tidegate_answers::faq::Action;
+use tidegate_answers::{entries, match_entries};
 use tidegate_model::ConversationId;
 use tidegate_model::file::FileHash;
 use tidegate_model_client::assist::SOURCES_MAX;
-use tidegate_model_client::internal::propose;
 use tidegate_model_client::prompt::{Instructions, Prompt};
+use tidegate_model_client::talk::propose;
 use tidegate_model_client::tools::{Act, HANDOFF};
 use tokio::time::timeout;
 

@@ -1,6 +1,6 @@
 //! The question in an e-mail: its text without greeting, sign-off and signature. The text begins with the subject, if there is one.
 
-use tidegate_answers::internal::Act;
+use tidegate_answers::Act;
 
 const GREETINGS: [&str; 14] = [
     "hi",

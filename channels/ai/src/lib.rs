@@ -23,8 +23,6 @@ pub mod explain;
 pub mod gate;
 mod grounding;
 mod hooks;
-#[doc(hidden)]
-pub mod internal;
 mod jobs;
 mod letter;
 mod library;
@@ -36,6 +34,17 @@ mod services;
 mod talk;
 mod writer;
 
+pub use answerer::Answerer;
+pub use answering::{Answer, Answering, Audience, FaqAnswer, Finding, Matching};
+pub use choices::{Choices, Chosen, OpenChoices, escape_markdown};
+pub use conversation_review::ConversationReview;
+pub use embedder::Embedder;
+pub use hooks::{ClassRules, Hooks};
+pub use jobs::PROPOSING;
+pub use letter::{asks_for_action, essence, has_several_matters, without_subject};
+pub use library::{InternalExcerpt, Library};
 pub use machine::AiAgent;
 pub use mind::{Faqs, Learnt, Modes};
 pub use rim::{AiError, Ports, serve};
+pub use services::{ArgumentInfo, LogNote, Note, Services, ToolInfo, ToolOutcome, ToolRequest};
+pub use writer::Writer;

@@ -7,7 +7,7 @@ use crate::embedder::Corpus;
 use futures_util::FutureExt as _;
 use futures_util::future::Shared;
 use std::sync::Arc;
-use tidegate_answers::internal::{Document, Excerpt, Meanings, PassageIndex};
+use tidegate_answers::{Document, Excerpt, Meanings, PassageIndex};
 use tidegate_model::port::BoxFuture;
 use tokio::task::spawn_blocking;
 

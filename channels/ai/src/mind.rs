@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_answers::answer::Answers;
 use tidegate_answers::dialogue::{Found, Mode};
-use tidegate_answers::internal::{match_entries, prepare_matching};
+use tidegate_answers::{EntryRef, match_entries};
 use tidegate_model_client::assist::SOURCES_MAX;
 
 /// Who said a line.
@@ -74,6 +74,11 @@ impl Faqs {
     /// The surest answer of all of them.
     pub fn find(&self, text: &str) -> Option<Found> {
         match_entries(&self.0, text, None, SOURCES_MAX).sure.map(|entry| FaqAnswer::of(entry).into_found())
+    }
+
+    /// The entries of all of an agent's FAQs.
+    pub fn entries(&self) -> impl Iterator<Item = EntryRef<'_>> {
+        tidegate_answers::entries(self.all())
     }
 }
 

@@ -4,7 +4,7 @@ use crate::answerer::Answerer;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::sync::Arc;
-use tidegate_answers::internal::form::{Ending, Forms};
+use tidegate_answers::form::{Ending, Forms};
 use tidegate_model::ConversationId;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::file::FileHash;

@@ -4,13 +4,13 @@ use crate::answering::Finding;
 use crate::grounding::doubt;
 use crate::mind::{Fault, Line, Question, Speaker};
 use std::sync::Arc;
+use tidegate_answers::Excerpt;
 use tidegate_answers::dialogue::{Found, Mode};
-use tidegate_answers::internal::Excerpt;
 use tidegate_answers::text::is_han;
 use tidegate_model_client::assist::{Line as Spoken, Source};
 use tidegate_model_client::client::{Client, NoAnswer};
-use tidegate_model_client::internal::{Composed, Outcome, Request, compose};
 use tidegate_model_client::written::Outward;
+use tidegate_model_client::{Composed, Outcome, Request, compose};
 
 /// Citations below one answer.
 const CITATIONS_MAX: usize = 3;

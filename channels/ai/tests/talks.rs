@@ -5,9 +5,8 @@
 
 use std::sync::Arc;
 use tidegate_ai::gate::GateLimits;
-use tidegate_ai::internal::{Answer, Finding};
 use tidegate_ai::machine::{Act, Command, Machine, PAGE};
-use tidegate_ai::{AiAgent, Modes};
+use tidegate_ai::{AiAgent, Answer, Finding, Modes};
 use tidegate_answers::dialogue::{Found, Mode, Patience};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::output::{HandOver, Item, Outcome, Presence, Wake};

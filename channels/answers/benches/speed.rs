@@ -14,9 +14,9 @@ use std::time::Instant;
 use texts::{OUT_OF_SCOPE, Texts, banking77_slice, clinc150_slice, own, unseen};
 use tidegate_answers::answer::Answers;
 use tidegate_answers::faq::{ENTRIES_MAX, Entry, Faq, Format};
-use tidegate_answers::internal::{Document, Meanings, Passage, PassageIndex, Thresholds, Vector};
 use tidegate_answers::review::{Figures, Message, Reviewer, Side, Watch};
 use tidegate_answers::signals::Signals;
+use tidegate_answers::{Document, Meanings, Passage, PassageIndex, Thresholds, Vector};
 
 fn learnt(texts: Texts) -> (Faq, Vec<String>) {
     let (mut known, mut asked) = (BTreeMap::<String, Vec<String>>::new(), Vec::new());

@@ -22,10 +22,8 @@ pub mod containment;
 pub mod dialogue;
 pub mod faq;
 pub mod find;
-mod form;
+pub mod form;
 mod formula;
-#[doc(hidden)]
-pub mod internal;
 pub mod judge;
 pub mod linear;
 mod matching;
@@ -36,3 +34,11 @@ pub mod signals;
 mod steering;
 mod subject;
 pub mod text;
+
+pub use act::{Act, asks, has_question_word};
+pub use formula::Formula;
+pub use matching::{CHOICES_MAX, EntryRef, Matches, covers, entries, entry_texts, first_matter, follow_up, has_subject};
+pub use matching::{match_entries, other_matters, without_codes};
+pub use passages::{Document, Excerpt, Passage, PassageIndex, Splitter};
+pub use rank::{Meanings, Thresholds, Vector};
+pub use steering::{ANYTHING_ELSE, DID_YOU_MEAN, GOODBYE, HOW_CAN_I_HELP, NO_ANSWER, Steering};

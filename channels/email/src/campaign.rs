@@ -6,10 +6,8 @@ use crate::server::Step;
 use crate::submit::{NotSent, submit};
 use crate::token::Token;
 use std::time::Duration;
-use tidegate_channels::internal::{
-    Dispatched, MessageContent, MessageKind, NotStarted, OutboundAttempt, Recipients, campaign_share,
-};
 use tidegate_channels::provider::health::Operation;
+use tidegate_channels::{Dispatched, MessageContent, MessageKind, NotStarted, OutboundAttempt, Recipients, campaign_share};
 use tidegate_model::CustomerId;
 use tidegate_model::port::Undelivered;
 

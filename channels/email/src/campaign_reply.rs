@@ -6,7 +6,7 @@ use crate::report::failures;
 use crate::thread::{Thread, bare_subject};
 use crate::token::Token;
 use std::sync::Arc;
-use tidegate_channels::internal::{Keyword, MessageKind, OptOutBy, Recipients, SentNote};
+use tidegate_channels::{Keyword, MessageKind, OptOutBy, Recipients, SentNote};
 use tidegate_model::port::{PortError, Undelivered};
 
 impl Thread {

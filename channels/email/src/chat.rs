@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::channel::Host;
 use tidegate_channels::config::Face;
-use tidegate_channels::internal::{Brand, ChatNote, display_name, was_ai};
+use tidegate_channels::web::display_name;
+use tidegate_channels::{Brand, ChatNote};
 use tidegate_model::annotation::{Annotation, Profile};
 use tidegate_model::output::Item;
 use tidegate_model::port::{BoxFuture, CustomerGrant, PortError, TranscriptItem};
@@ -160,7 +161,7 @@ impl<'a> Chat<'a> {
     /// What people have written to the visitor, each with its author. An AI agent could be made to write anything to a stranger.
     pub(crate) fn replies(&self) -> impl DoubleEndedIterator<Item = (SeatId, &TranscriptItem)> {
         self.items.iter().filter_map(|item| match item.item {
-            Item::FromSeat { seat } | Item::FileFromSeat { seat } if !was_ai(self.host, self.grant.tenant, seat, item.at) => {
+            Item::FromSeat { seat } | Item::FileFromSeat { seat } if !self.host.was_ai(self.grant.tenant, seat, item.at) => {
                 (!item.body.is_empty() && !item.is_erased()).then_some((seat, item))
             }
             _ => None,

@@ -19,8 +19,7 @@ use std::collections::hash_map::Entry;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::config::FRAME_BYTES_MAX;
-use tidegate_channels::ids;
-use tidegate_channels::internal::{ChatNote, Markup, current_customer, render_markdown, was_ai};
+use tidegate_channels::{ChatNote, Markup, ids, render_markdown};
 use tidegate_http::Problem;
 use tidegate_model::output::Item;
 use tidegate_model::port::{CustomerGrant, PortError, Undelivered};
@@ -87,7 +86,7 @@ impl Leader {
 
     async fn prepare_transcript(&self, request: Request) -> Result<Letter, Problem> {
         let (mailbox, (head, body)) = (&*self.mailbox, request.into_parts());
-        let grant = current_customer(&mailbox.host, &head.headers).await?;
+        let grant = mailbox.host.current_customer(&head.headers).await?;
         mailbox.host.ports.ingress.check_active(grant.tenant).map_err(port)?;
         let inboxes = mailbox.inboxes();
         let inbox = inboxes.iter().find(|own| own.sends_transcripts && (own.tenant, own.account) == (grant.tenant, grant.account));
@@ -188,8 +187,7 @@ impl Leader {
             if item.is_erased() || item.body.is_empty() {
                 continue;
             }
-            let is_ai =
-                matches!(item.item, Item::FromSeat { seat } if was_ai(&self.mailbox.host, chat.grant.tenant, seat, item.at));
+            let is_ai = matches!(item.item, Item::FromSeat { seat } if self.mailbox.host.was_ai(chat.grant.tenant, seat, item.at));
             let author = match item.item {
                 Item::FromCustomer | Item::FileFromCustomer => you,
                 Item::Explained { .. } => ai,

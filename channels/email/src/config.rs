@@ -112,7 +112,7 @@ impl Settings {
             check.error("send.directory", "only the configuration file can write to the node's disk; use send.server");
         }
         self.confined = Some(confined);
-        self.smtp = tidegate_channels::internal::shared_listener(check, "smtp").map(|shared: Listener| Listener {
+        self.smtp = check.shared_listener("smtp").map(|shared: Listener| Listener {
             listen: shared.listen,
             // The default would show one tenant's domain to the customers of all.
             hostname: shared.hostname.or_else(|| Some("localhost".to_owned())),

@@ -187,7 +187,7 @@ async fn connect(
         let stream: Box<dyn Stream> = Box::new(tokio_rustls::TlsConnector::from(tls(settings)?).connect(name, stream).await?);
         Ok::<_, Box<dyn std::error::Error + Send + Sync>>(stream)
     };
-    let socket = tidegate_http::internal::connect(&settings.egress(), &server.host, server.port).await?;
+    let socket = tidegate_http::connect(&settings.egress(), &server.host, server.port).await?;
     socket.set_nodelay(true)?;
     let socket: Box<dyn Stream> = Box::new(socket);
     let mut client = async_imap::Client::new(if server.security == Security::Tls { secure(socket).await? } else { socket });
@@ -203,7 +203,7 @@ fn tls(settings: &Settings) -> Result<Arc<rustls::ClientConfig>, String> {
     let Some(authorities) = settings.authorities()? else { return tidegate_http::tls::client(None) };
     let mut roots = rustls::RootCertStore::empty();
     roots.add_parsable_certificates(authorities);
-    let builder = rustls::ClientConfig::builder_with_provider(tidegate_http::internal::tls_provider());
+    let builder = rustls::ClientConfig::builder_with_provider(tidegate_http::client::tls_provider());
     let builder = builder.with_safe_default_protocol_versions().map_err(|error| error.to_string())?;
     Ok(Arc::new(builder.with_root_certificates(roots).with_no_client_auth()))
 }

@@ -18,9 +18,9 @@ use parking_lot::Mutex;
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_channels::internal::{Markup, render_markdown};
 use tidegate_channels::provider::health::Operation;
 use tidegate_channels::provider::media::whole;
+use tidegate_channels::{Markup, render_markdown};
 use tidegate_model::mail::Origin;
 use tidegate_model::output::Item;
 use tidegate_model::port::{BlobError, Delivery, FileRef, PushAnswer, TranscriptItem, Undelivered};
@@ -344,9 +344,7 @@ impl Leader {
         let (to, _) = compose::reply_recipients(&earlier, &mailbox.settings, answered.item.is_for_customer());
         let customer = mailbox.conversation(&to.first().ok_or_else(no_recipient)?.to_lowercase(), "automatic");
         let signature = match own.item {
-            Item::FromSeat { seat } | Item::FileFromSeat { seat }
-                if !tidegate_channels::internal::was_ai(host, tenant, seat, own.at) =>
-            {
+            Item::FromSeat { seat } | Item::FileFromSeat { seat } if !host.was_ai(tenant, seat, own.at) => {
                 Some(mailbox.signature(seat).await)
             }
             _ => None,

@@ -33,8 +33,6 @@ mod header;
 mod html;
 mod imap;
 mod intake;
-#[doc(hidden)]
-pub mod internal;
 mod leader;
 mod leading;
 mod link_page;
@@ -66,12 +64,16 @@ mod unsubscribe;
 mod upgrade;
 mod verify;
 
+pub use account_mail::{AccountMail, send_account_mail};
+pub use chat::{ChatInbox, ChatInboxes, ReplyFeed};
 pub use message::{Attachment, Automatic, Message, Person, Unreadable};
+pub use oauth::SignIn;
 pub use openapi::describe;
+pub use sanitise::{sanitised, sanitised_mail};
 pub use server::{Failure, Step};
-#[doc(hidden)]
 pub use {post::unwrap as unwrap_post, quotes::Quoting, verify::read_header as read_authentication_results};
 
+use crate::chat::Chats;
 use leading::Leading;
 use listening::Listening;
 use login::Login;
@@ -150,4 +152,9 @@ impl Channel for Email {
 
 fn boxed(part: impl Running) -> Box<dyn Running> {
     Box::new(part)
+}
+
+/// The channel, which also sends the unseen replies of these inboxes.
+pub fn with_chats(inboxes: ChatInboxes, feed: Arc<dyn ReplyFeed>) -> Email {
+    Email { chats: Chats { inboxes, feed: Some(feed) }, ..Email::default() }
 }

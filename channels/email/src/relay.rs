@@ -12,8 +12,8 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
 use std::sync::{Arc, Once, Weak};
+use tidegate_channels::OtherShards;
 use tidegate_channels::channel::Host;
-use tidegate_channels::internal::OtherShards;
 use tidegate_model::{AccountId, TenantId};
 
 const TOPIC: &str = "smtp";

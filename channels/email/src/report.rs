@@ -89,9 +89,7 @@ impl Mailbox {
             conversation: thread.conversation,
             n: own.n,
             // A plain reply has no stamp, so its sender is known only on a seat that never had another agent.
-            sender: seat
-                .filter(|seat| !tidegate_channels::internal::was_ai(&self.host, tenant, *seat, own.at))
-                .map(|seat| (seat, stamp.removals)),
+            sender: seat.filter(|seat| !self.host.was_ai(tenant, *seat, own.at)).map(|seat| (seat, stamp.removals)),
             is_to_others: stamp.is_to_others,
             has_bounced: !failures.is_empty(),
             failure: failure.filter(|_| !is_known).map(|(_, why)| *why),

@@ -4,6 +4,7 @@
 //! lists, and every text and value is escaped. So it has no script, style, form or remote content, whatever the input was. Strokes
 //! and colours are written as `<s>`, `<font color>` and `<mark data-color>`, with one of six colour names.
 
+use crate::html::Parser;
 use crate::html::{Document, Element, Hue, Image, Look, Node, after, is_blank};
 use std::collections::BTreeSet;
 
@@ -152,6 +153,21 @@ impl<'a> Writer<'a> {
 
 fn is_embedded(image: &Image) -> bool {
     PICTURE_TYPES.iter().any(|kind| after(&image.source, "data:").and_then(|rest| after(after(rest, kind)?, ";base64,")).is_some())
+}
+
+/// A web page as safe HTML, with the text that it hides until a click. None if it would cost too much to read.
+pub fn sanitised(html: &str) -> Option<String> {
+    with_logo(Parser::for_page(), html)
+}
+
+/// HTML as a reply would carry it, with one picture of its own that has the id `logo`. None if it would cost too much to read.
+pub fn sanitised_mail(html: &str) -> Option<String> {
+    with_logo(Parser::default(), html)
+}
+
+fn with_logo(mut parser: Parser, html: &str) -> Option<String> {
+    let logo = Picture { content_id: "logo".into(), attribute: "src=\"cid:logo\"".into() };
+    Some(sanitise(&parser.parse(html)?, &[Some(logo)]).html)
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use crate::mailbox::Mailbox;
 use axum::http::request::Parts;
 use axum::http::{Method, StatusCode, Uri};
 use axum::response::Response;
-use tidegate_channels::internal::OptOutBy;
+use tidegate_channels::OptOutBy;
 use tidegate_model::ConversationId;
 
 pub(crate) const LINK: Link = Link { parameter: "unsubscribe=", purpose: "tidegate unsubscribe links 1" };

@@ -10,9 +10,5 @@ mod bert;
 mod weights;
 mod worker;
 
-/// Shared with Tidegate's other crates, and not part of the interface.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::bert::{CONFIG, Encoder, ModelError, POOLING, TOKENIZER, WEIGHTS};
-    pub use crate::worker::{Worker, WorkerError};
-}
+pub use bert::{CONFIG, Encoder, ModelError, POOLING, TOKENIZER, WEIGHTS};
+pub use worker::{Worker, WorkerError};

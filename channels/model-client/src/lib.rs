@@ -47,47 +47,5 @@ pub mod tools;
 mod vision;
 pub mod written;
 
-/// Shared with Tidegate's other crates, and not part of the interface.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::client::embed::embed;
-    use crate::client::{Client, Setup, SetupError};
-    pub use crate::compose::{Composed, Discarded, Outcome, Request, compose};
-    pub use crate::gate::limit::AdaptiveLimit;
-    pub use crate::vision::{PICTURE_BYTES_MAX, PictureError, describe};
-
-    /// The provider's own reason for the latest error: at most 200 characters, without the key or passages of the request.
-    pub fn last_reason(client: &Client) -> Option<String> {
-        client.last_reason()
-    }
-
-    /// Whether every provider has been found to take no tools.
-    pub fn refuses_tools(client: &Client) -> bool {
-        client.refuses_tools()
-    }
-
-    /// The links in a text.
-    pub fn links(text: &str) -> Vec<&str> {
-        crate::written::links(text)
-    }
-
-    /// Asks once which tool to use, and carries nothing out. The act may be [`crate::tools::HANDOFF`].
-    ///
-    /// # Errors
-    /// No model answered.
-    pub async fn propose(
-        client: &Client,
-        prompt: &crate::prompt::Prompt,
-        toolbox: &crate::tools::Toolbox,
-    ) -> Result<(Option<crate::tools::Act>, crate::answer::Usage), crate::client::NoAnswer> {
-        crate::talk::propose(client, prompt, toolbox).await
-    }
-
-    /// As [`Client::new`], and it connects only where `egress` allows.
-    ///
-    /// # Errors
-    /// [`SetupError`].
-    pub fn client_within(setup: Setup, egress: tidegate_http::Egress) -> Result<Client, SetupError> {
-        Client::within(setup, egress)
-    }
-}
+pub use compose::{Composed, Discarded, Outcome, Request, compose};
+pub use vision::{PICTURE_BYTES_MAX, PictureError, describe};

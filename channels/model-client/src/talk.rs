@@ -136,7 +136,7 @@ pub async fn reply(
 }
 
 /// Asks once which tool to use. Nothing is carried out and the model's words are dropped, so it never sees a result.
-pub(crate) async fn propose(client: &Client, prompt: &Prompt, toolbox: &Toolbox) -> Result<(Option<Act>, Usage), NoAnswer> {
+pub async fn propose(client: &Client, prompt: &Prompt, toolbox: &Toolbox) -> Result<(Option<Act>, Usage), NoAnswer> {
     if client.refuses_tools() {
         return Ok((None, Usage::default()));
     }

@@ -76,7 +76,7 @@ impl Outward {
 }
 
 /// Each link up to its first character that is not ASCII, because Chinese text goes on without a blank.
-pub(crate) fn links(text: &str) -> Vec<&str> {
+pub fn links(text: &str) -> Vec<&str> {
     let words = text.split(|letter: char| !letter.is_ascii_graphic() || "\"<>()[]`".contains(letter));
     let found = words.filter_map(|word| {
         let scheme = word.find("://").map(|at| word[..at].trim_end_matches(|letter: char| letter.is_ascii_alphabetic()).len());

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_identity::internal::Identity;
+use tidegate_identity::Identity;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::limits::BODY_BYTES_MAX;

@@ -194,4 +194,19 @@ impl<'a> Check<'a> {
         let stored = path.to_str().and_then(|name| among(confinement).get(name)).ok_or(io::ErrorKind::NotFound)?;
         Ok(Contents { path: path.to_owned(), stored: Some(Arc::clone(stored)) })
     }
+
+    /// Makes `check` one of settings that came over the API.
+    pub fn confine(&mut self, confinement: &'a Confinement) {
+        self.confinement = Some(confinement);
+    }
+
+    /// What the checked table claims and reads.
+    pub fn uses<'c>(&'c self) -> &'c Uses {
+        &self.uses
+    }
+
+    /// The settings of the listener that confined accounts share, such as `sip`, if the operator has one.
+    pub fn shared_listener<T: serde::de::DeserializeOwned>(&self, protocol: &str) -> Option<T> {
+        T::deserialize(self.confinement?.listeners.get(protocol)?).ok()
+    }
 }

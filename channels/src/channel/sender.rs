@@ -4,7 +4,7 @@ use super::Host;
 use crate::ids::{self, derive};
 use crate::provider::Account;
 use crate::verified::VerifiedCustomer;
-use tidegate_identity::internal::Identity;
+use tidegate_identity::Identity;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::identity::{Evidence, Witness};
 use tidegate_model::input::{Inbound, InboundAct};

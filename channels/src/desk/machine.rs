@@ -17,9 +17,9 @@ use crate::problem;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use tidegate_http::Problem;
-use tidegate_model::internal::unavailable::placeholder;
 use tidegate_model::output::{Outcome, SeatNotice};
 use tidegate_model::port::{AgentGrant, PortError, Replies, SeatSnapshot, TranscriptItem};
+use tidegate_model::unavailable::placeholder;
 use tidegate_model::{ClaimId, ConversationId, Millis, OfferId, TenantId, Timestamp};
 
 const AGAIN: Millis = Millis(50);

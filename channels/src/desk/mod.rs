@@ -17,6 +17,7 @@ mod video;
 pub use frame::{Command, DeskAct, DeskFrame, OfferCard, ServerFrame};
 pub use hints::{Assistant, Draft, Hint, Judged, Said, Verdict};
 pub use machine::{Act, Bound, Machine};
+pub use service::DeskService;
 
 use crate::config::DeskLimits;
 use crate::names::NameTable;

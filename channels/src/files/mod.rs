@@ -11,3 +11,4 @@ mod transfer;
 
 pub use crate::attachment::media::{self, MediaType, fuzz_upload};
 pub use crate::attachment::{FileRules, Inspection, Inspector, Named, Unfit};
+pub use service::FileService;

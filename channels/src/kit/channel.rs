@@ -32,7 +32,7 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_http::Egress;
-use tidegate_identity::internal::{Identity, is_e164};
+use tidegate_identity::{Identity, is_e164};
 use tidegate_model::limits::ADDRESS_BYTES_MAX;
 use tidegate_model::port::{BoxFuture, Delivery, FileFacts, Promise, PushAnswer, Undelivered};
 use tidegate_model::{ConversationId, CustomerId, Millis};

@@ -89,7 +89,7 @@ async fn ask(
 async fn connect(url: Option<Uri>, egress: &Egress) -> Result<String, String> {
     let Some(url) = url else { return Err("the address for replies is not a URL; check the account's settings".to_owned()) };
     let port = url.port_u16().unwrap_or(if url.scheme_str() == Some("https") { 443 } else { 80 });
-    match tokio::time::timeout(PATIENCE, tidegate_http::internal::connect(egress, url.host().unwrap_or_default(), port)).await {
+    match tokio::time::timeout(PATIENCE, tidegate_http::connect(egress, url.host().unwrap_or_default(), port)).await {
         Ok(Ok(_)) => Ok("the provider is reachable; this profile cannot check the secrets without sending a message".to_owned()),
         Ok(Err(error)) => Err(format!("cannot connect to the provider: {error}")),
         Err(_) => Err("cannot connect to the provider: timed out".to_owned()),

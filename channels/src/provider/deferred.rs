@@ -14,9 +14,9 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_model::input::{Inbound, InboundAct};
-use tidegate_model::internal::unavailable::whole;
 use tidegate_model::output::Item;
 use tidegate_model::port::{Delivery, PortError, Promise, PushAnswer, TranscriptItem, Undelivered};
+use tidegate_model::unavailable::whole;
 use tidegate_model::{ConversationId, CustomerId, EffectId, Millis, Timestamp};
 use tokio::time::{Instant, sleep};
 

@@ -54,7 +54,7 @@ impl Said {
 
 /// The conversation of a customer, by the provider's id of him.
 pub fn conversation(account: AccountId, peer: &str) -> ConversationId {
-    tidegate_identity::internal::provider_thread(account, peer)
+    tidegate_identity::provider_thread(account, peer)
 }
 
 /// An event, by the provider's own id of it: a repeated callback has the same, on any node.

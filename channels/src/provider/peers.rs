@@ -16,11 +16,10 @@ use parking_lot::Mutex;
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use tidegate_model::annotation::{Annotation, Profile};
-use tidegate_model::internal::Fact;
-use tidegate_model::internal::unavailable::{TRY_LATER, is_placeholder};
 use tidegate_model::output::Item;
 use tidegate_model::port::{Delivery, Ingress, PortError, Promise, PushAnswer, Replies, TranscriptItem, Undelivered};
-use tidegate_model::{ConversationId, EventId, Millis, Timestamp};
+use tidegate_model::unavailable::{TRY_LATER, is_placeholder};
+use tidegate_model::{ConversationId, EventId, Fact, Millis, Timestamp};
 
 /// Customers remembered at most.
 pub const PEERS_MAX: usize = 65_536;

@@ -20,8 +20,11 @@ pub(crate) mod transcript_mail;
 pub(crate) mod updates;
 pub(crate) mod waiting_line;
 
+pub use agents::display_name;
 pub use frame::{ClientFrame, CustomerAct, ServerFrame, Submission};
 pub use machine::{Act, Admission, Machine};
+pub use service::WebService;
+pub use transcript_mail::{Callbacks, TRANSCRIPT_QUERY};
 
 use crate::config::WebLimits;
 use crate::names::NameTable;

@@ -7,6 +7,7 @@ use super::{agents, hours, http, profile, seen, transcript_mail};
 use crate::allow::AllowList;
 use crate::attachment::resolve;
 use crate::bucket::Bucket;
+use crate::channel::Host;
 use crate::channel::{CallOffers, Running};
 use crate::chat_mail::ChatNote;
 use crate::drain::{Drain, RETRY_AFTER};
@@ -206,6 +207,11 @@ impl WebService {
         // Spreads the retries over two seconds.
         let refused = self.sessions_limited.fetch_add(1, Ordering::Relaxed);
         problem::rate_limited(Millis(wait.0 + refused.wrapping_mul(1_237) % 2_000))
+    }
+
+    /// Has web chat tell its pages what [`offer_calls`] says.
+    pub fn show_call_offers(&self, host: &Host) {
+        self.call_offers.get_or_init(|| Arc::clone(&host.call_offers));
     }
 }
 

@@ -17,9 +17,9 @@ use std::sync::Arc;
 use tidegate_http::Problem;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::input::{Inbound, InboundAct};
-use tidegate_model::internal::unavailable::{TRY_LATER, is_placeholder};
 use tidegate_model::output::{Item, Outcome};
 use tidegate_model::port::{CustomerGrant, ERASED, Ingress, PortError, TranscriptItem};
+use tidegate_model::unavailable::{TRY_LATER, is_placeholder};
 use tidegate_model::{ConversationId, CustomerId, EventId, Millis, TenantId, Timestamp};
 
 /// Conversations whose summaries a node keeps.

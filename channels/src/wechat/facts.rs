@@ -2,7 +2,7 @@
 
 use super::fields::Fields;
 use serde_json::Value;
-use tidegate_model::internal::{Fact, FactKind};
+use tidegate_model::{Fact, FactKind};
 
 /// Each field is our name and the provider's.
 fn read<'a>(kind: FactKind, names: &[(&'a str, &str)], value: impl Fn(&str) -> Option<&'a str>) -> Fact {

@@ -446,3 +446,8 @@ pub(super) async fn copy(
     let name = given.or(name.as_deref().filter(|name| !name.starts_with(media_id))).unwrap_or(stem);
     media::store(ports, account.tenant, conversation, name, head, rest).await
 }
+
+/// As [`Official::new`], for a mini-program.
+pub fn mini_program(config: OfficialConfig, ports: Ports) -> Arc<Official> {
+    Official::within(config, AccountKind::MiniProgram, ports, tidegate_http::Egress::default(), Arc::default(), |_| false)
+}

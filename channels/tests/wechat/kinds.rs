@@ -3,9 +3,10 @@
 use super::support::{Stand, soon};
 use crate::contract::providers::{delivery, heard};
 use serde_json::{Value, json};
-use tidegate_channels::internal::{WorldControls as _, verified_customer};
 use tidegate_channels::provider::Provider;
+use tidegate_channels::verified_customer;
 use tidegate_channels::wechat::api::ApiError;
+use tidegate_channels::wechat::standin::WorldControls as _;
 use tidegate_channels::wechat::standin::world::Code;
 use tidegate_model::annotation::{Annotation, Profile};
 use tidegate_model::output::Item;

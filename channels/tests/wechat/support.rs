@@ -7,9 +7,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tidegate_channels::auth::Clock;
-use tidegate_channels::internal::WorldControls as _;
 use tidegate_channels::provider::{Ports, Provider, event};
-use tidegate_channels::wechat::standin::{Kind, Standin};
+use tidegate_channels::wechat::standin::{Kind, Standin, WorldControls as _};
 use tidegate_channels::wechat::{Bells, Kefu, KefuConfig, Official, OfficialConfig};
 use tidegate_model::output::Item;
 use tidegate_model::port::{Delivery, PushAnswer, TranscriptItem};
@@ -43,7 +42,7 @@ impl Stand<Official> {
         let stand = Self::on(Kind::Official, |api, ports| {
             let mut config = official(api);
             change(&mut config);
-            tidegate_channels::internal::mini_program(config, ports)
+            tidegate_channels::wechat::official::mini_program(config, ports)
         })
         .await;
         stand.platform.world().play_mini_program();

@@ -145,8 +145,7 @@ async fn connect(url: &str, token: Option<&Secret>, egress: &Egress) -> Result<W
         request.headers_mut().insert("authorization", format!("Bearer {}", token.expose()).parse()?);
     }
     let (host, is_tls) = (request.uri().host().unwrap_or_default().trim_matches(['[', ']']).to_owned(), url.starts_with("wss"));
-    let plain =
-        tidegate_http::internal::connect(egress, &host, request.uri().port_u16().unwrap_or(if is_tls { 443 } else { 80 })).await?;
+    let plain = tidegate_http::connect(egress, &host, request.uri().port_u16().unwrap_or(if is_tls { 443 } else { 80 })).await?;
     plain.set_nodelay(true)?;
     let socket: Box<dyn Socket> = if is_tls {
         Box::new(tokio_rustls::TlsConnector::from(tidegate_http::tls::client(None)?).connect(host.try_into()?, plain).await?)

@@ -13,8 +13,8 @@ use ipnet::IpNet;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
+use tidegate_channels::Ice;
 use tidegate_channels::channel::{Check, Egress};
-use tidegate_channels::internal::Ice;
 use tidegate_channels::provider::Secret;
 use tidegate_media::Clip;
 use tidegate_model::input::ContactRequest;
@@ -394,6 +394,16 @@ impl Config {
             }
         }
     }
+
+    /// The listener that a line opens or shares.
+    pub fn listener(&self) -> &Listener {
+        &self.settings.sip
+    }
+
+    /// Whether a line records calls or takes voicemail.
+    pub fn stores_audio(&self) -> bool {
+        self.settings.record || self.settings.voicemail.is_some()
+    }
 }
 
 fn secret(check: &mut Check<'_>, key: &str, file: Option<&PathBuf>) -> Option<Secret> {
@@ -415,7 +425,7 @@ fn choose_listener(listener: &mut Listener, check: &mut Check<'_>) {
         check_listener(listener, check.base).into_iter().for_each(|(key, problem)| check.error(&format!("sip.{key}"), problem));
     } else if *listener != Listener::default() {
         check.error("sip", "cannot be set over the API; remove it, and the line uses the operator's listener");
-    } else if let Some(shared) = tidegate_channels::internal::shared_listener(check, "sip") {
+    } else if let Some(shared) = check.shared_listener("sip") {
         *listener = shared;
     } else {
         check.error(

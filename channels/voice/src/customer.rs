@@ -4,7 +4,7 @@ use crate::settings::Settings;
 use phonenumber::Mode;
 use phonenumber::country::Id;
 use phonenumber::metadata::DATABASE;
-use tidegate_identity::internal::{Country, Identity};
+use tidegate_identity::{Country, Identity};
 use tidegate_model::{CustomerId, TenantId};
 
 impl Settings {

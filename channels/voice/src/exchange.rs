@@ -19,10 +19,9 @@ use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Once};
 use std::time::Duration;
+use tidegate_channels::Node;
 use tidegate_channels::channel::Host;
 use tidegate_channels::gauges::Gauge;
-use tidegate_channels::internal::Node;
-use tidegate_channels::internal::has_inbox;
 use tidegate_channels::provider::Account;
 use tidegate_model::{AccountId, ConversationId, CustomerId, TenantId};
 use tokio::sync::Notify;
@@ -202,7 +201,7 @@ impl Exchange {
         if !is_applied {
             line.health.note("its SIP listener is open with other settings; the new ones apply after a restart");
         }
-        let is_missing = |name: &&String| *name != "*" && !has_inbox(&self.host, line.account.tenant, name);
+        let is_missing = |name: &&String| *name != "*" && !self.host.has_inbox(line.account.tenant, name);
         if let Some(name) = line.config.settings.click_to_call.iter().find(is_missing) {
             line.health.note(format!("click_to_call names {name:?}, which is not an inbox of this tenant"));
         }

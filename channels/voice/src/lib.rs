@@ -19,8 +19,6 @@ mod config;
 mod customer;
 mod dialler;
 mod exchange;
-#[doc(hidden)]
-pub mod internal;
 mod line;
 mod listener;
 mod log;
@@ -28,7 +26,6 @@ mod lookup;
 mod lost;
 mod openapi;
 mod outreach;
-#[doc(hidden)]
 pub mod phone;
 mod probe;
 mod prompts;
@@ -48,18 +45,22 @@ mod trace;
 mod trunk;
 
 pub use config::Config;
+pub use config::check_listener;
 pub use openapi::describe;
-#[doc(hidden)]
+pub use probe::test_trunks;
+pub use refusals::stray_refusals;
 pub use sip::{Message as SipMessage, check as check_sip};
+pub use speech::speech_to_text;
+pub use trace::{SipTrace, TraceCommand, TraceReply, TraceSettings, TracedLine, TracedMessage};
 
 use exchange::Exchange;
 use settings::Settings;
 use std::any::Any;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use tidegate_channels::Outreach;
 use tidegate_channels::channel::{Channel, Check, Host, LiveAccounts, Running, Started, Status, TestStep};
 use tidegate_channels::gauges::Gauge;
-use tidegate_channels::internal::Outreach;
 use tidegate_channels::provider::Account;
 use tidegate_model::policy::Delivery;
 use tidegate_model::port::BoxFuture;

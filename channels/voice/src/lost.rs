@@ -10,13 +10,12 @@ use crate::sip::SavedDialog;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_model::Timestamp;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::call::{CallEvent, party};
 use tidegate_model::file::FileHash;
-use tidegate_model::internal::{CallDirection, CallRecord};
 use tidegate_model::output::Item;
 use tidegate_model::port::{PortError, TranscriptItem};
+use tidegate_model::{CallDirection, CallRecord, Timestamp};
 use tokio::sync::watch;
 
 const RETRY_AFTER: Duration = Duration::from_secs(5);

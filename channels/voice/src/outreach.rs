@@ -9,8 +9,8 @@ use crate::log::Log;
 use crate::sweep;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_channels::internal::{Audio, Dispatched, NotStarted, OutboundAttempt, Outreach};
 use tidegate_channels::provider::Account;
+use tidegate_channels::{Audio, Dispatched, NotStarted, OutboundAttempt, Outreach};
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{ConversationId, CustomerId, SeatId};
 

@@ -10,7 +10,6 @@ use futures_util::future::join_all;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::channel::{Host, TestStep};
-use tidegate_channels::internal::has_inbox;
 use tidegate_channels::provider::Account;
 use tidegate_model::SeatId;
 use tidegate_model::port::BoxFuture;
@@ -37,7 +36,7 @@ pub(crate) async fn test(account: Account, config: Config, host: Host) -> Vec<Te
     let bots = config.settings.bot.iter().enumerate().map(|(at, bot)| test_bot(&config, at, bot));
     let (sip, speech, bots) = tokio::join!(test_sip(&config), test_speech(&config), join_all(bots));
     let inbox = |(at, name): (usize, &String)| {
-        let found = (name == "*" || has_inbox(&host, account.tenant, name)).then(|| "its customers can call".to_owned());
+        let found = (name == "*" || host.has_inbox(account.tenant, name)).then(|| "its customers can call".to_owned());
         TestStep::new(format!("click_to_call[{at}]"), found.ok_or_else(|| format!("this tenant has no inbox named {name:?}")))
     };
     sip.into_iter().chain(speech).chain(bots).chain(config.settings.click_to_call.iter().enumerate().map(inbox)).collect()

@@ -7,7 +7,7 @@ use crate::sweep::last_call;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
-use tidegate_channels::internal::night_left;
+use tidegate_channels::night_left;
 use tidegate_model::input::InboundAct;
 use tidegate_model::output::Item;
 use tidegate_model::port::PortError;

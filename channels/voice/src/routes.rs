@@ -18,7 +18,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use tidegate_channels::ids;
-use tidegate_channels::internal::{current_customer, offer_calls};
 use tidegate_http::Problem;
 use tidegate_media::webrtc::Browser;
 use tidegate_model::call::{CallEvent, CallView};
@@ -335,7 +334,7 @@ fn line_of(exchange: &Exchange, customer: &CustomerGrant) -> Option<Arc<Line>> {
 /// Lets chat sockets say what `GET /v1/web/call` says.
 pub(crate) fn offer_web_calls(exchange: &Arc<Exchange>) {
     let weak = Arc::downgrade(exchange);
-    offer_calls(&exchange.host, move |customer| weak.upgrade().is_some_and(|exchange| line_of(&exchange, customer).is_some()));
+    exchange.host.offer_calls(move |customer| weak.upgrade().is_some_and(|exchange| line_of(&exchange, customer).is_some()));
 }
 
 async fn may_call(State(exchange): Shared, headers: HeaderMap) -> Answer {
@@ -354,7 +353,7 @@ struct Offer {
 }
 
 async fn start_web_call(State(exchange): Shared, request: Request) -> Answer {
-    let customer = current_customer(&exchange.host, request.headers()).await?;
+    let customer = exchange.host.current_customer(request.headers()).await?;
     exchange.host.ports.ingress.check_active(customer.tenant).map_err(port)?;
     let (line, Offer { sdp }) = (line_of(&exchange, &customer).ok_or_else(unknown)?, body(request).await?);
     if exchange.holds((customer.tenant, customer.conversation)) {
@@ -368,7 +367,7 @@ async fn start_web_call(State(exchange): Shared, request: Request) -> Answer {
 }
 
 async fn end_web_call(State(exchange): Shared, headers: HeaderMap) -> Result<StatusCode, Problem> {
-    let CustomerGrant { tenant, conversation, .. } = current_customer(&exchange.host, &headers).await?;
+    let CustomerGrant { tenant, conversation, .. } = exchange.host.current_customer(&headers).await?;
     deliver(&exchange, Command { tenant, conversation, seat: SeatId::NONE, action: Some(Action::HangUp {}) }).await?;
     Ok(StatusCode::NO_CONTENT)
 }

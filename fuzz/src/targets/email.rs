@@ -1,7 +1,6 @@
 //! E-mail: the readers that we wrote around the libraries.
 
-use tidegate_email::internal::{sanitised, sanitised_mail};
-use tidegate_email::{Message, Quoting, read_authentication_results, unwrap_post};
+use tidegate_email::{Message, Quoting, read_authentication_results, sanitised, sanitised_mail, unwrap_post};
 
 /// Any bytes as a message: parts, headers, charsets, HTML and quotes.
 ///

@@ -5,11 +5,12 @@
 //! refused, and what it meant before it means after.
 
 use std::io::{Cursor, Read, Write};
+use tidegate_exchange::book::graft::add_to;
 use tidegate_exchange::book::plan::{Planned, scenario};
+use tidegate_exchange::book::{Cell, Sheet};
 use tidegate_exchange::columns::{Columns, MAGIC, write_table};
 use tidegate_exchange::dialect::Dialect;
 use tidegate_exchange::intake::{Reading, Sink};
-use tidegate_exchange::internal::workbook::{Cell, Sheet, add_to};
 use tidegate_exchange::moment::{Hour, Zone};
 use tidegate_exchange::problem::Language;
 use tidegate_exchange::row::IntervalRow;

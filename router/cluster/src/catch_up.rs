@@ -52,7 +52,6 @@ impl Cluster {
     }
 
     /// As `Self::catch_up`, for all cells: a node that is behind may not know to which of them a tenant has moved.
-    #[doc(hidden)]
     pub async fn catch_up_all(&self) -> Result<(), PortError> {
         let cells: Vec<Self> = self.inner.site.cells().flatten().collect();
         try_join_all(cells.iter().map(Self::catch_up)).await.map(drop)

@@ -30,7 +30,6 @@ pub enum Condition {
     NewTenant,
 }
 
-#[doc(hidden)]
 impl Cluster {
     /// As [`Self::submit`], with a condition.
     pub async fn submit_if(&self, tenant: TenantId, condition: Condition, input: &Input<'_>) -> Result<Outcome, PortError> {

@@ -14,7 +14,7 @@ use tidegate_journal::Disk;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Request, Service, ServiceId, Wire, WireError};
 use tidegate_model::{Millis, NodeId};
-use tidegate_replica::internal::set_round_trip;
+use tidegate_replica::set_round_trip;
 
 /// The round trip that the default times allow.
 pub(super) const STEP: Duration = Duration::from_millis(75);

@@ -119,9 +119,12 @@ impl Cluster {
 
     fn lane(&self, Waiting { leader, entry, .. }: &Waiting) -> Lane {
         let tenant = codec::tenant(entry).unwrap_or_default();
-        let needs_key = self.home(tenant).inner.depot.keys().is_some_and(|keys| {
-            codec::decode(entry).is_ok_and(|entry| tidegate_store::internal::may_need_key(keys, tenant, &entry.input))
-        });
+        let needs_key = self
+            .home(tenant)
+            .inner
+            .depot
+            .keys()
+            .is_some_and(|keys| codec::decode(entry).is_ok_and(|entry| keys.may_need_key(tenant, &entry.input)));
         Lane { leader: *leader, class: codec::precedence(entry), tenant, needs_key }
     }
 

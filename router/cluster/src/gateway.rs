@@ -8,8 +8,7 @@ use super::Cluster;
 use super::health::Fitness;
 use super::messages::{Said, write};
 use std::time::Duration;
-use tidegate_cell::cell::{CellHandle, Submitted};
-use tidegate_cell::internal::Lookup;
+use tidegate_cell::cell::{CellHandle, Lookup, Submitted};
 use tidegate_model::input::{Input, SeatAct, SeatInput};
 use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::port::{BoxFuture, PortError};
@@ -35,7 +34,6 @@ const CATCH_UP: Duration = Duration::from_secs(2);
 /// How an input is given to the cell on this node.
 type Here = fn(&CellHandle, TenantId, &Input<'_>) -> Submitted;
 
-#[doc(hidden)]
 impl Cluster {
     /// Submits an input here or at the leader's, whichever it is.
     pub fn submit(&self, tenant: TenantId, input: &Input<'_>) -> BoxFuture<Result<Outcome, PortError>> {

@@ -6,13 +6,11 @@
 use crate::FIRST;
 use std::collections::BTreeMap;
 use std::error::Error;
-use tidegate_cell::cell::SNAPSHOT_NAME;
-use tidegate_cell::internal::{relocate_snapshot, snapshot_time};
+use tidegate_cell::cell::{SNAPSHOT_NAME, relocate_snapshot, snapshot_time};
 use tidegate_journal::{Disk, Journal, Options, Position, ScanStep, SnapshotError, SnapshotId, SnapshotStore, Verify};
 use tidegate_model::input::Input;
 use tidegate_model::{Term, codec};
-use tidegate_replica::Config;
-use tidegate_replica::internal::Import;
+use tidegate_replica::{Config, Import};
 
 /// A record of the new log ends after so many entries, or with the one that passes so many bytes.
 const RECORD_ENTRIES: usize = 1_024;

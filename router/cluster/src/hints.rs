@@ -44,7 +44,6 @@ impl Queue {
 
 impl Cluster {
     /// Sends a hint to every other node.
-    #[doc(hidden)]
     pub fn share_hint(&self, tenant: TenantId, conversation: ConversationId, hint: Hint) {
         let due = self.inner.hints.lock().push(tenant, conversation, hint, Instant::now());
         if let Some(due) = due {

@@ -14,7 +14,6 @@ use tidegate_model::{ClaimId, ConversationId, TenantId};
 use tidegate_store::keys::Keys;
 
 /// See the module head.
-#[doc(hidden)]
 pub struct Keyring {
     pub own: Keys,
     /// Cell 1 first.

@@ -93,7 +93,6 @@ impl Cluster {
     }
 
     /// Who does here what other nodes are asked of webhooks, while this one leads; once. Nothing from him means that nothing was done.
-    #[doc(hidden)]
     pub fn answer_webhooks_with(&self, answers: impl Fn(Vec<u8>) -> BoxFuture<Option<Vec<u8>>> + Send + Sync + 'static) {
         let _first = self.inner.helm.webhooks.set(Box::new(answers)).is_ok();
     }
@@ -113,7 +112,6 @@ impl Cluster {
     ///
     /// # Errors
     /// `Lost`.
-    #[doc(hidden)]
     pub async fn pass_to_webhooks(&self, leader: NodeId, wish: Vec<u8>, until: Instant) -> Result<Option<Vec<u8>>, Lost> {
         self.entrust(leader, Errand::Webhooks(wish), until).await
     }

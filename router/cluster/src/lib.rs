@@ -25,8 +25,6 @@ mod gateway;
 mod growth;
 mod health;
 mod hints;
-#[doc(hidden)]
-pub mod internal;
 mod keyring;
 mod leader_term;
 mod log;
@@ -52,30 +50,33 @@ pub use peers::Standing;
 pub use placement::{CELLS_MAX, PlacementError};
 pub use stores::notes::NotesError;
 
-#[doc(hidden)]
 pub use balance::{keep_snapshots_young, round, spread};
-#[doc(hidden)]
 pub use conditional::Condition;
-#[doc(hidden)]
+pub use growth::{GrowthError, replicate_log};
 pub use keyring::Keyring;
-#[doc(hidden)]
 pub use messages::Hint;
-#[doc(hidden)]
 pub use moves::look_after_moves;
-#[doc(hidden)]
+pub use peers::is_member;
 pub use placement::Placement;
-#[doc(hidden)]
+pub use placement::check_placement;
+pub use records::{RecordError, RecordLock, RecordStore, TRIES, keep_records};
 pub use routing_table::{Atlas, Leg};
-#[doc(hidden)]
 pub use site::{open, place_of};
-#[doc(hidden)]
+pub use stores::documents::{Relay, Written, read_document_as_leader, relay_writes, write_document_as_leader};
 pub use stores::files::Rack;
+pub use stores::files::{DraftStore, discard_drafts, drafts, share_drafts};
+pub use stores::keys::erase_alone;
+pub use stores::notes::replicate_notes;
+pub use stores::transfer::{Differing, Feed, Listing, Transfer, catch_up_on_stores};
+pub use stores::webhooks::{hooks_of, replicate_hooks};
+pub use transfer::{Export, Residence, arrivals, follow_directory, was_only_in_first_shard};
+pub use upgrade::too_old;
 
 use arc_swap::ArcSwap;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use log::{GroupFiles, Replicated};
-use messages::{Answer, Question, Written};
+use messages::{Answer, Question};
 use monitor::Lookout;
 use parking_lot::Mutex;
 use peers::Peers;
@@ -194,7 +195,6 @@ pub struct Cluster {
 type Adopt = Box<dyn Fn(TenantId, &[SeatId]) + Send + Sync>;
 
 /// The texts of policies that this node has. Both block for the disk.
-#[doc(hidden)]
 pub trait Texts: Send + Sync {
     fn find(&self, hash: &[u8; 32]) -> Option<String>;
     /// Whether it is kept.
@@ -202,7 +202,6 @@ pub trait Texts: Send + Sync {
 }
 
 /// The agents whose desks are connected to this node.
-#[doc(hidden)]
 pub trait Desks: Send + Sync {
     fn connected(&self) -> Vec<(TenantId, SeatId)>;
 
@@ -402,7 +401,6 @@ impl Cluster {
     }
 
     /// Whether this node is upgraded, and has learnt of the removals and erasures that it missed before it started. Once true, it stays true.
-    #[doc(hidden)]
     pub fn is_past_its_start(&self) -> bool {
         let has_log =
             self.inner.caught_up.load(Ordering::Acquire) || self.inner.cell.get().is_some_and(|cell| self.has_caught_up(cell));
@@ -438,7 +436,6 @@ impl Cluster {
 }
 
 // For the router's other crates only.
-#[doc(hidden)]
 impl Cluster {
     /// Starts the cell on the replicated log; blocks.
     pub fn start_cell<D: Disk + Clone>(
@@ -560,7 +557,8 @@ impl Cluster {
         for peer in self.others() {
             let question = Question::Transcript(tenant, conversation, after, max);
             if let Some(Answer::Transcript(Some(items))) = self.ask(peer, &question).await {
-                let read = |item: Written| TranscriptItem { n: item.n, at: item.at, item: item.item, body: item.body.into() };
+                let read =
+                    |item: messages::Written| TranscriptItem { n: item.n, at: item.at, item: item.item, body: item.body.into() };
                 return Ok(items.into_iter().map(read).collect());
             }
         }

@@ -45,7 +45,6 @@ pub(super) enum Question {
 }
 
 /// Something about a conversation or a desk that any node may have to show.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Hint {

@@ -22,10 +22,9 @@ use tidegate_cell::cell::{CellHandle, OLDEST_SERVED_VERSION, Stay};
 use tidegate_core::tenant::MOVES_MAX;
 use tidegate_core::{Abode, Tenant};
 use tidegate_model::input::{Admin, Input, MoveAct};
-use tidegate_model::internal::ShardId;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::PortError;
-use tidegate_model::{CellId, TenantId};
+use tidegate_model::{CellId, ShardId, TenantId};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 /// Bytes of a snapshot in one entry, and such entries under way: the cell's other tenants take turns with them.
@@ -207,7 +206,6 @@ pub(super) async fn import(to: &CellHandle, tenant: TenantId, number: u32, bytes
 }
 
 impl Cluster {
-    #[doc(hidden)]
     pub fn atlas(&self) -> &Arc<Atlas> {
         &self.inner.site.atlas
     }
@@ -218,7 +216,6 @@ impl Cluster {
     }
 
     /// The cell that has a tenant's keys and files.
-    #[doc(hidden)]
     pub fn home(&self, tenant: TenantId) -> Self {
         self.beside(self.atlas().home(tenant))
     }

@@ -7,6 +7,7 @@
 use super::messages::{Answer, News, Question, Written, read, write};
 use super::stores::webhooks;
 use super::{Cluster, members, upgrade};
+use crate::{FIRST, Transport};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -132,7 +133,6 @@ impl Cluster {
     }
 
     /// Nodes that were not heard lately.
-    #[doc(hidden)]
     pub fn silent(&self) -> BTreeSet<NodeId> {
         let peers = self.inner.peers.lock();
         let is_silent = |node: &&NodeId| !peers.get(node).is_some_and(Peer::is_there);
@@ -140,13 +140,11 @@ impl Cluster {
     }
 
     /// Voters that were not heard lately.
-    #[doc(hidden)]
     pub fn silent_voters(&self) -> usize {
         self.silent().into_iter().filter(|node| !self.is_gateway(*node)).count()
     }
 
     /// The longest of the round trips that an input from here needs, without queueing: to the leader, and from there to a majority.
-    #[doc(hidden)]
     pub fn round_trip(&self) -> Duration {
         let (status, peers) = (self.inner.group.status(), self.inner.peers.lock());
         let least = |node: &NodeId| peers.get(node).filter(|peer| peer.is_there())?.round_trips.iter().min().copied();
@@ -299,7 +297,6 @@ impl Cluster {
     }
 
     /// Seats that have a desk at a node that answers.
-    #[doc(hidden)]
     pub async fn desks_elsewhere(&self) -> BTreeSet<(TenantId, SeatId)> {
         let (mut held, silent) = (BTreeSet::new(), self.silent());
         for peer in self.others().into_iter().filter(|peer| !silent.contains(peer)) {
@@ -311,7 +308,6 @@ impl Cluster {
     }
 
     /// Whether a conversation's customer is connected to another node.
-    #[doc(hidden)]
     pub async fn is_connected_elsewhere(&self, tenant: TenantId, conversation: ConversationId) -> bool {
         let question = Question::Connected(tenant, conversation);
         let answers = futures_util::future::join_all(self.others().into_iter().map(|peer| self.ask(peer, &question)));
@@ -397,3 +393,12 @@ impl Service for Desk {
 }
 
 pub(super) type Peers = BTreeMap<NodeId, Peer>;
+
+/// Whether another node answers as a member of a group.
+pub async fn is_member(transport: &dyn Transport, node: NodeId) -> bool {
+    use crate::messages::{Answer, Question, read, write};
+    use tidegate_model::wire::{Request, ServiceId};
+    let request = Request { service: ServiceId::Control, cell: FIRST, body: write(&Question::Member) };
+    let answer = transport.request(node, request, Millis(1_000)).await;
+    matches!(answer.ok().and_then(|answer| read(&answer).ok()), Some(Answer::Member(true)))
+}

@@ -80,7 +80,6 @@ pub enum PlacementError {
     Disk(#[from] io::Error),
 }
 
-#[doc(hidden)]
 impl Placement {
     /// From the tenants of each cell.
     pub fn of(cells: &[Vec<TenantId>]) -> Result<Self, PlacementError> {

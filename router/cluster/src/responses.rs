@@ -14,13 +14,11 @@ pub(super) type Keeper = OnceLock<Box<dyn Fn(&str) + Send + Sync>>;
 
 impl Cluster {
     /// Sets what receives the other nodes' responses; once.
-    #[doc(hidden)]
     pub fn keep_responses_with(&self, keep: impl Fn(&str) + Send + Sync + 'static) {
         let _first = self.inner.responses.set(Box::new(keep)).is_ok();
     }
 
     /// Sends a response to every other node that has been heard lately. The sending goes on if the caller stops waiting.
-    #[doc(hidden)]
     pub async fn share_response(&self, response: String) {
         let (cluster, question, mut peers) = (self.clone(), Question::Response(response), self.others());
         peers.retain(|peer| self.inner.peers.lock().get(peer).is_some_and(super::peers::Peer::is_there));

@@ -14,8 +14,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use tidegate_cell::cell::Stay;
 use tidegate_core::{Abode, Move};
-use tidegate_model::internal::ShardId;
-use tidegate_model::{CellId, Seq, TenantId};
+use tidegate_model::{CellId, Seq, ShardId, TenantId};
 use tokio::sync::watch;
 
 /// A tenant's moves that are over; the first one first.
@@ -37,7 +36,6 @@ pub struct Atlas {
 
 /// A tenant's time in one cell.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[doc(hidden)]
 pub struct Leg {
     /// None for a cell of another shard.
     pub cell: CellId,
@@ -47,7 +45,6 @@ pub struct Leg {
     pub until: Option<Seq>,
 }
 
-#[doc(hidden)]
 impl Atlas {
     pub fn new(homes: impl Iterator<Item = (TenantId, CellId)>) -> Self {
         let (routes, moving, is_drawn, redrawn) = Default::default();

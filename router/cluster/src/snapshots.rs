@@ -152,7 +152,7 @@ impl<D: Disk> Incoming<D> {
             return Err(io::Error::new(io::ErrorKind::InvalidData, what));
         }
         // It may be one that this node wrote before it lost its log.
-        tidegate_cell::internal::set_author(&mut self.head, None);
+        tidegate_cell::cell::set_author(&mut self.head, None);
         let id = SnapshotId { name: SNAPSHOT_NAME.to_owned(), sequence: seq.0 };
         // Whoever is sent one has lost his own log: what stands further on is of that one.
         for old in self.store.list().map_err(|error| failed(&error))? {

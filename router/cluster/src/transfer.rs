@@ -9,8 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tidegate_cell::cell::CellHandle;
 use tidegate_core::Abode;
 use tidegate_model::input::{Input, MoveAct};
-use tidegate_model::internal::ShardId;
-use tidegate_model::{CellId, Seq, TenantId};
+use tidegate_model::{CellId, Seq, ShardId, TenantId};
 
 /// A tenant's export to another shard.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]

@@ -10,8 +10,8 @@ use crate::index::hash;
 use alloc::vec;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
-use tidegate_matcher::internal::release_zeroes;
 use tidegate_matcher::primitive::{prefetch_slice, prefetch_whole};
+use tidegate_matcher::release_zeroes;
 use tidegate_matcher::room::touch;
 
 const WAYS: usize = 8;

@@ -17,6 +17,9 @@ pub(crate) mod direct;
 pub(crate) mod outbound;
 mod routing;
 
+pub use direct::Direct;
+pub use outbound::Dialling;
+
 use crate::liveness::{self, Agents, Holds, Request};
 use crate::policy::WholePolicy;
 use crate::policy::capacity::{Capacity, Doing, Held};

@@ -328,7 +328,7 @@ pub struct Explainer {
     conversation: ConversationId,
     refusals: BTreeMap<SeatId, Why>,
     story: Story,
-    pub(crate) levels: crate::internal::LevelsSeen,
+    pub(crate) levels: crate::explain::LevelsSeen,
 }
 
 impl Explainer {
@@ -394,6 +394,11 @@ impl Explainer {
         }
         self.story
     }
+
+    /// The agents' levels in the decisions that an explainer has seen.
+    pub fn levels_seen(&self) -> LevelsSeen {
+        self.levels.clone()
+    }
 }
 
 impl Onlooker for Explainer {
@@ -426,3 +431,6 @@ impl Onlooker for Explainer {
         self.story.looks.push(look);
     }
 }
+
+/// Each agent's level by the time and the queue of a decision. Queues without levels have no entry.
+pub type LevelsSeen = BTreeMap<(Timestamp, String, SeatId), i8>;

@@ -6,8 +6,8 @@
 
 use alloc::vec;
 use alloc::vec::Vec;
-use tidegate_matcher::internal::release_zeroes;
 use tidegate_matcher::primitive::prefetch_slice;
+use tidegate_matcher::release_zeroes;
 use tidegate_matcher::room::touch;
 use tidegate_model::name::mix;
 

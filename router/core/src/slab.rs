@@ -7,9 +7,9 @@ use crate::fields::{Fields, Malformed};
 use alloc::vec::Vec;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use tidegate_matcher::internal::{grow, reserved};
 use tidegate_matcher::primitive::prefetch_whole;
 use tidegate_matcher::room::touch_spare;
+use tidegate_matcher::{grow, reserved};
 
 /// Slots of `T`, at most `limit` in use.
 #[derive(Clone, Debug, Serialize)]

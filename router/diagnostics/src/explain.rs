@@ -6,8 +6,7 @@
 use serde::Serialize;
 use std::collections::BTreeMap;
 use tidegate_cell::cell::Explained;
-use tidegate_core::explain::{Answer, Changed, ContactSaid, Explanation, Overtaken, SeatSaid, Why};
-use tidegate_core::internal::LevelsSeen;
+use tidegate_core::explain::{Answer, Changed, ContactSaid, Explanation, LevelsSeen, Overtaken, SeatSaid, Why};
 use tidegate_matcher::market::Change;
 use tidegate_model::output::Rescind;
 use tidegate_model::record::{Face, Terms};

@@ -120,7 +120,7 @@ async fn tenants(node: &NodeHandle, until: Instant) -> Vec<TenantFigures> {
         });
         // A tenant that cannot be asked now (a busy cell) is missing from this scrape, which its alert sees.
         let Some((mut figures, names, mut views)) = figures.await else { continue };
-        tidegate_node::internal::add_set_aside(node.live(), id, &figures.ledger, &mut views);
+        node.live().add_set_aside(id, &figures.ledger, &mut views);
         // Queues stand in the order of the policy's.
         figures.queues = names.into_iter().zip(views).map(|(name, view)| (name, view.waiting, view.length_max)).collect();
         tenants.push(figures);

@@ -2,7 +2,7 @@
 
 use crate::router::encoded;
 use crate::{Error, Refusal, Router, RoutingError, Subscription, TENANT};
-use tidegate_core::internal::EMBEDDED_ACCOUNT;
+use tidegate_core::embed::EMBEDDED_ACCOUNT;
 use tidegate_model::input::{Inbound, InboundAct, Input, SeatAct, SeatInput};
 use tidegate_model::{CommandId, ConversationId, CustomerId, EventId, SeatId};
 

@@ -3,8 +3,8 @@
 use crate::{Error, Event, PortError, Router, TENANT};
 use std::collections::VecDeque;
 use std::time::Duration;
-use tidegate_core::internal::Translator;
-use tidegate_node::internal::{Outputs, subscribe};
+use tidegate_core::embed::Translator;
+use tidegate_node::actors::Outputs;
 use tokio::sync::broadcast::Receiver;
 use tokio::time::timeout;
 
@@ -26,7 +26,7 @@ pub struct Events {
 impl Events {
     pub(crate) async fn start(router: Router) -> Result<Self, Error> {
         // First, so that nothing falls between the open offers and the outputs.
-        let outputs = subscribe(router.node());
+        let outputs = router.node().subscribe();
         let (translator, offers) = router.node().query(TENANT, Translator::starting_at).await?;
         Ok(Self { router, outputs, translator, unread: offers.into(), has_lagged: false })
     }

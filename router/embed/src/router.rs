@@ -4,13 +4,12 @@ use crate::cluster::Transport;
 use crate::{Agent, Call, Contact, Conversation, Error, Events, Refusal, RoutingError, TENANT, random_id};
 use std::sync::Arc;
 use tidegate_core::Tenant;
-use tidegate_core::internal::{give_inputs, has_room_for_offer, limits, look_up};
+use tidegate_core::embed::{give_inputs, look_up};
 use tidegate_model::input::{Admin, Inbound, Input, SeatAct, SeatInput};
-use tidegate_model::internal::size;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{LimitKind, Outcome};
 use tidegate_model::port::{Ingress as _, PortError};
-use tidegate_model::{CommandId, EventId, Millis, codec};
+use tidegate_model::{CommandId, EventId, Millis, codec, size};
 use tidegate_node::node::{ActivateError, IfActive, NodeHandle, PolicyText};
 use tokio::task::JoinSet;
 
@@ -189,7 +188,7 @@ impl Router {
         loop {
             let plan = Arc::clone(&plan);
             let (entries, limits, has_room) =
-                node.query(TENANT, move |tenant| (plan(tenant), limits(tenant), has_room_for_offer(tenant))).await?;
+                node.query(TENANT, move |tenant| (plan(tenant), tenant.limits(), tenant.offer_fits())).await?;
             let entries = match entries {
                 // This replica may not have the offer or the contact yet.
                 Err(RoutingError::Refused(_)) if !std::mem::replace(&mut has_caught_up, true) => {

@@ -9,10 +9,9 @@ use crate::sql::{Db, Row, Value, params, storable};
 use crate::{Error, History, Shared};
 use std::ops::Range;
 use tidegate_model::annotation::Annotation;
-use tidegate_model::internal::{CallDirection, CallRecord};
 use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
-use tidegate_model::{AccountId, ContactId, ConversationId, QueueName, SeatId, TenantId, Timestamp};
+use tidegate_model::{AccountId, CallDirection, CallRecord, ContactId, ConversationId, QueueName, SeatId, TenantId, Timestamp};
 
 pub(crate) const RECORD: Item = Item::Annotated { kind: Annotation::CallRecord };
 /// Rows in one statement.

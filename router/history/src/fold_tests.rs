@@ -3,9 +3,10 @@
 use crate::change::{Change, Detail, What};
 use crate::fold::Changed;
 use crate::growth_tests::Node;
-use crate::internal::{OpeningHours, ResponseMetrics, open_stories, response_report, stay_report};
+use crate::responses::{OpeningHours, ResponseMetrics, open_stories, response_report};
 use crate::rows::Contact;
 use crate::sql::params;
+use crate::stays::stay_report;
 use crate::{History, ReportQuery, Retention, Settings, Subject, store};
 use std::sync::Arc;
 use tidegate_model::call::CallEvent;

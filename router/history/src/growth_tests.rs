@@ -3,9 +3,10 @@
 use crate::blocks::{BLOCK, sum_contacts};
 use crate::change::{Change, Queue, What};
 use crate::fold::Changed;
-use crate::internal::{OpeningHours, open_stories, response_report, stay_report};
+use crate::responses::{OpeningHours, open_stories, response_report};
 use crate::rows::{Contact, HOUR_MS};
 use crate::spill::Spill;
+use crate::stays::stay_report;
 use crate::{History, Host, PeerCopy, ReportQuery, Retention, Search, Settings, Subject, store};
 use std::cell::RefCell;
 use std::collections::BTreeMap;

@@ -6,8 +6,7 @@ use crate::shards::task_of;
 use crate::sql::{Pool, params};
 use crate::{Database, Error, Settings, Shared};
 use std::time::Duration;
-use tidegate_model::CellId;
-use tidegate_model::internal::ShardId;
+use tidegate_model::{CellId, ShardId};
 
 /// The task in `progress`.
 const ALIVE: &str = "alive";

@@ -21,8 +21,6 @@ mod growth_tests;
 mod heartbeat;
 mod inbox;
 mod index;
-#[doc(hidden)]
-pub mod internal;
 mod keys;
 mod migrate;
 mod password;
@@ -56,15 +54,35 @@ mod upgrade;
 mod words;
 mod workers;
 
+pub use blocks::sum_contacts;
+pub use calls::{CallKey, CallSearch, PastCall, list_calls};
 pub use erasure::{note_erasure, note_unknown_erasures};
 pub use fold::STATES;
+pub use heartbeat::has_live_writer;
+pub use index::{first_address, first_sender, index_backlog, index_for_search, tenants_to_index};
+pub use migrate::{Migration, MigrationError, migrate};
+pub use password::{follow_password_file, is_same_database, password_in};
 pub use periods::{Interval, boundaries};
+pub use planning::recent_stays;
+pub use planning::{AgentPeriod, Demand, FinishedStay, agent_periods, complete_since, demand, finished_stays, in_use_since};
+pub use pressure::{catch_up_if_near, is_under_pressure};
 pub use projector::Cursor;
 pub use read::{Labels, Totals};
-pub use report::{Metrics, Report, ReportQuery, Subject};
-pub use retention::Retention;
-pub use rows::{Contact, OUTCOMES, Segment};
-pub use search::{Found, Search};
+pub use report::{Metrics, Report, ReportQuery, Subject, connect_rate, set_mail_targets, set_opening_hours};
+pub use responses::response_report;
+pub use responses::{Durations, Grouping, OpeningHours, Resolution, ResponseMetrics, Story, Tags, contact_stories, open_stories};
+pub use retention::{Retention, set_retention, take_retention_changes};
+pub use rewind::{note_restore, note_start, rewind, rewind_for_import};
+pub use rows::{ALL_OUTCOMES, Contact, OUTCOMES, Segment};
+pub use search::{Counted, Found, Search, narrow_search};
+pub use senders::{chat_sender, conversations_with_mail_from};
+pub use shards::{HoldsTenant, contacts_begun_since, database_id, has_stored, is_foreign, join_shard, others_whole_since};
+pub use stays::{Levels, StayMetrics, levels_at, stay_report};
+pub use tenant::{conversations_after, remove_tenants};
+pub use timeline::Timeline;
+pub use traffic::{ReadyMinutes, SlotTraffic, StaySample, TrafficScope, ready_minutes, slot_traffic, traffic_scope};
+pub use trial::{Inspection, Tables, inspect};
+pub use words::PartQuery;
 
 use inbox::Inbox;
 use parking_lot::Mutex;
@@ -257,7 +275,7 @@ struct Shared {
     inboxes: Vec<Arc<Inbox>>,
     /// The cell that has last written each tenant's rows on this node.
     writing_cells: Mutex<BTreeMap<TenantId, CellId>>,
-    shard: OnceLock<(tidegate_model::internal::ShardId, shards::HoldsTenant)>,
+    shard: OnceLock<(tidegate_model::ShardId, shards::HoldsTenant)>,
     others_since_ms: AtomicU64,
     threads: Mutex<Vec<JoinHandle<()>>>,
     errors: AtomicU64,

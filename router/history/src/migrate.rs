@@ -6,8 +6,7 @@
 use crate::sql::{Access, Db, Pool, Row, Value, params};
 use crate::{Database, Error, Settings, store, upgrade};
 use std::path::Path;
-use tidegate_model::internal::ShardId;
-use tidegate_model::{CellId, TenantId, Timestamp};
+use tidegate_model::{CellId, ShardId, TenantId, Timestamp};
 
 /// The task in `progress` whose id identifies the source, so that a repeated run recognises its own work.
 const MIGRATED: &str = "migrated";

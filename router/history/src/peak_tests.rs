@@ -2,8 +2,8 @@
 
 use crate::growth_tests::{GAP_MS, Node, TENANT, project};
 use crate::index::{BATCH, SEARCH_QUEUE_MAX, index_backlog, index_for_search};
-use crate::internal::remove_tenants;
 use crate::sql::params;
+use crate::tenant::remove_tenants;
 use crate::{History, Retention, Search, Settings};
 use std::path::Path;
 use std::sync::Arc;

@@ -44,7 +44,6 @@ impl FormerAgents {
     }
 }
 
-#[doc(hidden)]
 impl Labels {
     /// The name of the agent who had a seat at some time, and whether it is an AI agent.
     pub fn agent_at(&self, seat: SeatId, at: Timestamp) -> Option<(&str, bool)> {
@@ -71,7 +70,6 @@ impl History {
     ///
     /// # Errors
     /// The database cannot be read.
-    #[doc(hidden)]
     pub fn former_agents(&self, tenant: TenantId, seats: &[SeatId]) -> Result<Vec<(SeatId, String, Timestamp)>, Error> {
         self.catch_up();
         self.read(|db| {
@@ -90,7 +88,6 @@ impl History {
     ///
     /// # Errors
     /// The database cannot be read.
-    #[doc(hidden)]
     pub fn own_tenure(&self, tenant: TenantId, seat: SeatId, removals: u32) -> Result<Range<Timestamp>, Error> {
         let Some(before) = removals.checked_sub(1) else { return Ok(Timestamp(0)..END_OF_TIME) };
         let is_current = self.catch_up();

@@ -14,7 +14,6 @@ use std::ops::Range;
 use tidegate_model::policy::Target;
 use tidegate_model::record::{Direction, Exit};
 use tidegate_model::{AccountId, ContactId, Millis, QueueName, ReasonName, SeatId, TenantId, Timestamp};
-use tidegate_outcomes::internal::record_as;
 use tidegate_outcomes::{Automation, Counts, Judged, Known, Passage};
 
 /// Contacts that one report may cover.
@@ -72,7 +71,6 @@ pub struct ReportQuery {
     /// Only this agent: the waits that they ended, their own handle time, and all else of the contacts that they had last.
     pub agent: Option<SeatId>,
     /// When that agent had their seat.
-    #[doc(hidden)]
     pub tenure: Option<Range<Timestamp>>,
     /// The acceptable wait of each queue that has its own.
     pub targets: HashMap<QueueName, Millis>,
@@ -240,7 +238,7 @@ impl Metrics {
         for wait in sum.waits.iter().filter(|_| ending.has_wait) {
             let passage =
                 Passage { arrived_ms: 0, asked_ms: ending.has_asked.then_some(0), left_queue_ms: wait.0, exit: ending.exit };
-            record_as(&mut self.counts, &passage, ending.counted, within.0);
+            self.counts.add(&passage, ending.counted, within.0);
         }
         self.counts.contacts = contacts;
         self.transfers += sum.transfers;

@@ -12,10 +12,9 @@ use crate::{Database, Error, Settings, store};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::Path;
-use tidegate_model::internal::ShardId;
 use tidegate_model::output::Presence;
 use tidegate_model::record::Direction;
-use tidegate_model::{CellId, Millis, ReasonName, Seq, TenantId, Timestamp};
+use tidegate_model::{CellId, Millis, ReasonName, Seq, ShardId, TenantId, Timestamp};
 use tidegate_outcomes::WEEK;
 
 /// In the history's directory.

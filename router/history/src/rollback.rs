@@ -7,8 +7,7 @@ use crate::sql::{Db, params};
 use crate::{Error, Shared, note_unknown_erasures, store};
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
-use tidegate_model::internal::ShardId;
-use tidegate_model::{CellId, Seq, TenantId, Timestamp};
+use tidegate_model::{CellId, Seq, ShardId, TenantId, Timestamp};
 
 /// The name of the count in `progress`, and of its file.
 const ERASURES: &str = "erasures";

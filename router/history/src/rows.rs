@@ -8,8 +8,7 @@ use tidegate_model::survey::{Question, Word};
 use tidegate_model::{
     AccountId, ClassName, ContactId, ConversationId, CustomerId, Millis, QueueName, ReasonName, SeatId, TenantId, Timestamp,
 };
-use tidegate_outcomes::Automation;
-use tidegate_outcomes::internal::counted_exit;
+use tidegate_outcomes::{Automation, counted_exit};
 
 pub(crate) const HOUR_MS: u64 = 3_600_000;
 

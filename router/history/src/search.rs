@@ -78,7 +78,6 @@ pub struct Search {
     /// An agent who accepted it.
     pub agent: Option<SeatId>,
     /// When that agent had their seat.
-    #[doc(hidden)]
     pub tenure: Option<Range<Timestamp>>,
     /// Contacts whose last queue is one of these match without that agent.
     pub team_queues: Vec<QueueName>,

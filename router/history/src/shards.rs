@@ -4,8 +4,7 @@ use crate::sql::{Db, params};
 use crate::{Error, History, Shared};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-use tidegate_model::internal::ShardId;
-use tidegate_model::{CellId, Seq, TenantId, Timestamp};
+use tidegate_model::{CellId, Seq, ShardId, TenantId, Timestamp};
 
 /// Each shard's tasks in `progress` for the log time at which a tenant last came to one of its cells, and last left one.
 pub(crate) const CAME: &str = "came";

@@ -9,7 +9,7 @@ use crate::{Error, History};
 use std::collections::BTreeMap;
 use tidegate_model::record::Exit;
 use tidegate_model::{AccountId, Millis, QueueName, TenantId, Timestamp};
-use tidegate_outcomes::internal::counted_exit;
+use tidegate_outcomes::counted_exit;
 
 /// The counts of one row. All but `open` are of ended stays.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

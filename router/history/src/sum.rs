@@ -10,8 +10,7 @@ use serde::{Deserialize, Serialize};
 use tidegate_model::record::{Direction, Exit};
 use tidegate_model::survey::Word;
 use tidegate_model::{AccountId, Millis, QueueName, ReasonName, Timestamp};
-use tidegate_outcomes::internal::counted_exit;
-use tidegate_outcomes::{Automation, DAY, WEEK};
+use tidegate_outcomes::{Automation, DAY, WEEK, counted_exit};
 
 /// Whether a contact is an outbound call that was answered although its exit does not say so: it was transferred, has the answer in
 /// its transcript, or has a campaign's row. A campaign's unanswered calls have exits of their own.

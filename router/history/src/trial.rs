@@ -60,7 +60,6 @@ impl Settings {
     ///
     /// # Errors
     /// [`Error::Misconfigured`] if the history could never be written, and [`Error::Unavailable`] if that cannot be told now.
-    #[doc(hidden)]
     pub fn try_database(&self) -> Result<(), Error> {
         let Some(database @ Database::Postgres { .. }) = self.database.clone() else { return Ok(()) };
         let mut db = Pool::new(database, self.schema.clone()).connect()?;

@@ -31,7 +31,7 @@ const CONTRACTIONS: [&str; 7] = ["s", "t", "d", "m", "ll", "re", "ve"];
 const TWO_DIGIT_COUNTRIES: &str = "20 27 30 31 32 33 34 36 39 40 41 43 44 45 46 47 48 49 51 52 53 54 55 56 57 58 \
                                    60 61 62 63 64 65 66 81 82 84 86 90 91 92 93 94 95 98";
 
-static SIMPLIFIED: LazyLock<HashMap<char, char>> = LazyLock::new(|| tidegate_model::internal::chinese_variants().collect());
+static SIMPLIFIED: LazyLock<HashMap<char, char>> = LazyLock::new(|| tidegate_model::chinese::chinese_variants().collect());
 
 /// Keyed hashes of tokens, 30 bits each. Neither order nor frequency is kept.
 pub(crate) type Hashes = BTreeSet<u32>;

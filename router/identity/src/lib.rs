@@ -8,9 +8,5 @@ mod identity;
 mod ids;
 mod spellings;
 
-/// Shared with Tidegate's other crates, and not part of the interface.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::identity::{Country, EMAIL_BYTES_MAX, Identity, is_e164};
-    pub use crate::ids::{channel_thread, customer_id, digest, id_in, proof_id, provider_thread};
-}
+pub use identity::{Country, EMAIL_BYTES_MAX, Identity, is_e164};
+pub use ids::{channel_thread, customer_id, digest, id_in, proof_id, provider_thread};

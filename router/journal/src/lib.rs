@@ -62,16 +62,9 @@ pub use snapshot::{
     DamagedSnapshot, Latest, SnapshotError, SnapshotId, SnapshotInfo, SnapshotPart, SnapshotReader, SnapshotStore, SnapshotWriter,
 };
 pub use standing::{Piece, Standing};
-pub use writer::{AppendError, Durable, Record, SyncError, Writer};
-
-/// Shared with Tidegate's other crates, and not part of the interface.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::writer::{redact, write_ahead};
-}
+pub use writer::{AppendError, Durable, Record, SyncError, Writer, redact, write_ahead};
 
 /// An error and its causes in one line.
-#[doc(hidden)]
 pub fn chain(error: &dyn std::error::Error) -> String {
     let causes: Vec<_> = std::iter::successors(Some(error), |&error| error.source()).map(ToString::to_string).collect();
     causes.join(": ")

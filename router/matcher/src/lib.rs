@@ -49,18 +49,8 @@ mod pages;
 mod replicated;
 pub mod room;
 
-/// Shared with other Tidegate crates only; not covered by the compatibility promise.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::market::direct::{allows_direct, assign_or_insert, give_and_assign};
-    pub use crate::pages::{grow, release_zeroes, reserved};
-    #[cfg(target_has_atomic = "64")]
-    pub use crate::replicated::{Deterministic, Handle, LogPlant, share};
-}
-
 // The edges.
 #[cfg(all(feature = "std", target_os = "linux"))]
-#[doc(hidden)]
 pub mod allocator;
 #[cfg(feature = "std")]
 pub mod fence;
@@ -77,3 +67,12 @@ pub mod view;
 pub mod watermark;
 #[cfg(feature = "std")]
 pub use guard::{catch_plan, last_panic};
+pub use pages::{grow, release_zeroes, reserved};
+#[cfg(target_has_atomic = "64")]
+pub use replicated::Deterministic;
+#[cfg(target_has_atomic = "64")]
+pub use replicated::Handle;
+#[cfg(target_has_atomic = "64")]
+pub use replicated::LogPlant;
+#[cfg(target_has_atomic = "64")]
+pub use replicated::share;

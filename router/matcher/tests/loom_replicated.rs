@@ -2,8 +2,8 @@
 #![cfg(loom)]
 
 use crate::edges_support::{check, must_fail};
-use tidegate_matcher::internal::{Deterministic, Handle, LogPlant, share};
 use tidegate_matcher::primitive::sync::{UnsafeCell, thread};
+use tidegate_matcher::{Deterministic, Handle, LogPlant, share};
 
 /// A number whose reads loom checks against its writing and its drop.
 struct Watched(UnsafeCell<u64>);

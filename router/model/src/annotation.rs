@@ -79,14 +79,14 @@ impl Annotation {
     /// The first version of the deciding code that takes this kind. Older nodes cannot read it, so check before logging one.
     pub const fn since(self) -> u32 {
         match self {
-            Self::Profile | Self::Tags => crate::internal::since::ANNOTATIONS,
-            Self::Mail | Self::SignIn => crate::internal::since::OUTCOMES,
-            Self::ToolCall | Self::Form | Self::Picture | Self::Choices | Self::Verified => crate::internal::since::AI_STEPS,
-            Self::CallRecord | Self::Video | Self::VideoStarted | Self::VideoSignal => crate::internal::since::CALL_DETAILS,
-            Self::Campaign => crate::internal::since::CAMPAIGNS,
-            Self::AiAnswered | Self::AiUnanswered => crate::internal::since::AI_TURNS,
-            Self::Fact => crate::internal::since::FACTS,
-            Self::VoiceTranscript => crate::internal::since::VOICE_TRANSCRIPTS,
+            Self::Profile | Self::Tags => crate::since::ANNOTATIONS,
+            Self::Mail | Self::SignIn => crate::since::OUTCOMES,
+            Self::ToolCall | Self::Form | Self::Picture | Self::Choices | Self::Verified => crate::since::AI_STEPS,
+            Self::CallRecord | Self::Video | Self::VideoStarted | Self::VideoSignal => crate::since::CALL_DETAILS,
+            Self::Campaign => crate::since::CAMPAIGNS,
+            Self::AiAnswered | Self::AiUnanswered => crate::since::AI_TURNS,
+            Self::Fact => crate::since::FACTS,
+            Self::VoiceTranscript => crate::since::VOICE_TRANSCRIPTS,
         }
     }
 

@@ -40,7 +40,6 @@ impl Bucket {
     }
 
     /// Gives a token back.
-    #[doc(hidden)]
     pub fn refund(&mut self) {
         self.milli = (self.milli + 1_000).min(self.cap_milli);
     }

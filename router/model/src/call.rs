@@ -76,10 +76,10 @@ impl CallEvent {
     /// The first version of the deciding code that takes this event. Older nodes cannot read it, so check before logging one.
     pub const fn since(self) -> u32 {
         match self {
-            Self::RecordingLost => crate::internal::since::LOST_RECORDINGS,
-            Self::NotPlaced => crate::internal::since::UNPLACED_CALLBACKS,
-            _ if self as u8 <= Self::Speech as u8 => crate::internal::since::CALLS,
-            _ => crate::internal::since::CALL_DETAILS,
+            Self::RecordingLost => crate::since::LOST_RECORDINGS,
+            Self::NotPlaced => crate::since::UNPLACED_CALLBACKS,
+            _ if self as u8 <= Self::Speech as u8 => crate::since::CALLS,
+            _ => crate::since::CALL_DETAILS,
         }
     }
 

@@ -17,6 +17,7 @@ mod seat;
 mod task;
 
 use crate::call::{Call, CallEvent};
+use crate::campaign::CampaignId;
 use crate::file::FileRef;
 use crate::identity::{Evidence, Witness};
 use crate::ids::{
@@ -25,7 +26,6 @@ use crate::ids::{
 use crate::input::{
     Admin, ContactRequest, EffectOutcome, EffectResult, EffectResults, FirstOwner, Inbound, InboundAct, Input, MoveAct,
 };
-use crate::internal::campaign::CampaignId;
 use crate::limits::Limits;
 use crate::mail::{Mail, Origin};
 use crate::name::{ClassName, Level, QueueName, ReasonName, SkillName, TagName};
@@ -748,4 +748,10 @@ pub fn effect_results(packed: &[u8]) -> impl Iterator<Item = Result<EffectOutcom
         };
         Ok(EffectOutcome { effect: EffectId(u64::from_le_bytes(word)), result })
     })
+}
+
+/// The bytes of [`Inbound::known_n`](crate::input::Inbound::known_n) in an encoded entry, if it is a customer's.
+pub fn known_n_of(entry: &mut [u8]) -> Option<&mut [u8; 4]> {
+    let is_inbound = precedence(entry) == crate::codec::Precedence::Second;
+    entry.get_mut(HEAD_BYTES + 4..).filter(|_| is_inbound)?.first_chunk_mut()
 }

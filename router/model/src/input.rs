@@ -4,15 +4,15 @@
 //! like arrive as typed fields). Acts are grouped by who speaks: a customer's channel, a seat, effects that came back,
 //! administration, and the log itself.
 
+pub use crate::behaviour::BehaviourStep;
 use crate::call::Call;
+pub use crate::campaign::CampaignChange;
 use crate::file::FileRef;
 use crate::identity::{Evidence, Witness};
 use crate::ids::{
     AccountId, CellId, ClaimId, CommandId, ContactId, ConversationId, CustomerId, EffectId, EventId, IdentityId, OfferId, SeatId,
     Term,
 };
-pub use crate::internal::behaviour::BehaviourStep;
-pub use crate::internal::campaign::CampaignChange;
 use crate::limits::{Limits, REQUEST_SKILLS_MAX, REQUEST_TAGS_MAX};
 use crate::mail::{Mail, Origin};
 use crate::name::{ClassName, Level, QueueName, ReasonName, SkillName, TagName};
@@ -202,7 +202,7 @@ pub enum InboundAct<'a> {
         /// Of which identity.
         identity: IdentityId,
     },
-    /// An e-mail, from [`since::MAIL`](crate::internal::since::MAIL) on.
+    /// An e-mail, from [`since::MAIL`](crate::since::MAIL) on.
     Mail {
         /// The message.
         mail: Mail<'a>,
@@ -213,16 +213,16 @@ pub enum InboundAct<'a> {
         /// For how many minutes the account's replies are tried, from now on.
         retry_minutes: u16,
     },
-    /// An event of a call, from [`since::CALLS`](crate::internal::since::CALLS) on.
+    /// An event of a call, from [`since::CALLS`](crate::since::CALLS) on.
     Call(Call<'a>),
-    /// Recorded audio of a call, from [`since::CALLS`](crate::internal::since::CALLS) on. It begins no contact.
+    /// Recorded audio of a call, from [`since::CALLS`](crate::since::CALLS) on. It begins no contact.
     Recording {
         /// The file, durable already; never read by a decision.
         file: FileRef<'a>,
         /// Whether it is a message that the caller left.
         is_voicemail: bool,
     },
-    /// A platform creates, changes or cancels a contact, from [`since::TASKS`](crate::internal::since::TASKS) on.
+    /// A platform creates, changes or cancels a contact, from [`since::TASKS`](crate::since::TASKS) on.
     Task(crate::task::Task<'a>),
     /// The contact ends as failed, because a node has cut its call. From version 10 of the deciding code on.
     Fail,
@@ -415,7 +415,7 @@ pub enum SeatAct<'a> {
         /// Why.
         why: HandOver,
     },
-    /// Sends a finished e-mail to the customer of a claim, from [`since::MAIL`](crate::internal::since::MAIL) on.
+    /// Sends a finished e-mail to the customer of a claim, from [`since::MAIL`](crate::since::MAIL) on.
     SendMail {
         /// The claim.
         claim: ClaimId,

@@ -15,9 +15,15 @@ extern crate alloc;
 
 pub mod allowance;
 pub mod annotation;
+pub mod behaviour;
 pub mod bucket;
 pub mod call;
+mod call_record;
+pub mod campaign;
+pub mod chinese;
 pub mod codec;
+mod desk_state;
+mod fact;
 pub mod fair;
 pub mod file;
 pub mod hours;
@@ -31,24 +37,30 @@ pub mod mask;
 pub mod name;
 pub mod output;
 pub mod policy;
+pub mod pool;
 pub mod port;
 pub mod problem;
 pub mod provider;
 pub mod record;
-#[doc(hidden)]
+mod shard;
+pub mod since;
+pub mod size;
 pub mod spreadsheet;
 pub mod survey;
 pub mod task;
 pub mod time;
+pub mod unavailable;
+mod voice_message;
 pub mod wire;
 
-/// Shared with other Tidegate crates only; not covered by the compatibility promise.
-#[doc(hidden)]
-pub mod internal;
-
+pub use call_record::{CallDirection, CallRecord};
+pub use desk_state::Told;
+pub use fact::{Fact, FactKind};
 pub use ids::{
     AccountId, CellId, ClaimId, CommandId, ContactId, ConversationId, CustomerId, EffectId, EventId, IdentityId, NodeId, OfferId,
     SeatId, Seq, TenantId, Term,
 };
 pub use name::{ClassName, Level, QueueName, ReasonName, SkillName, TagName};
+pub use shard::ShardId;
 pub use time::{Millis, Timestamp};
+pub use voice_message::{VoiceTranscript, is_voice_message};

@@ -5,6 +5,9 @@
 //! queue and step "by name". Two different names of one policy with equal symbols are refused when the policy loads, so a
 //! collision is an error that a person reads and never a contact in the wrong queue.
 
+use crate::ReasonName;
+use crate::record::ACCOUNT_CLOSED;
+use crate::record::FORWARDED;
 use core::fmt;
 use serde::{Deserialize, Serialize};
 
@@ -97,3 +100,9 @@ impl Level {
     /// The highest level.
     pub const MAX: Self = Self(10);
 }
+
+/// Why a contact is cancelled when its channel account is closed.
+pub const ACCOUNT_CLOSED: ReasonName = crate::ReasonName::of(ACCOUNT_CLOSED);
+
+/// Why a contact is cancelled when its caller is sent to an outside number.
+pub const FORWARDED: ReasonName = crate::ReasonName::of(FORWARDED);

@@ -3,8 +3,8 @@
 //! The caller's reference and attributes are the input's body. No decision reads them, and they are encrypted, expired and erased
 //! like a message.
 
+pub use crate::campaign::AttemptStep;
 use crate::input::{ContactRequest, FirstOwner};
-pub use crate::internal::campaign::AttemptStep;
 use crate::limits::REQUEST_SKILLS_MAX;
 use crate::{ClassName, ContactId, Level, Millis, QueueName, ReasonName, SeatId, SkillName, Timestamp};
 use alloc::vec::Vec;
@@ -70,13 +70,13 @@ impl<'a> Task<'a> {
             return step.0.since();
         }
         if matches!(self.action, TaskAction::ForceCancel { .. }) {
-            return crate::internal::since::FORCED_CANCEL;
+            return crate::since::FORCED_CANCEL;
         }
         if self.lacks_recipient {
-            return crate::internal::since::OWED_WORK;
+            return crate::since::OWED_WORK;
         }
         let is_plain = self.starts_at.is_none() && self.timeout.is_none() && self.expected_n.is_none();
-        if is_plain { crate::internal::since::TASKS } else { crate::internal::since::TASK_TIMES }
+        if is_plain { crate::since::TASKS } else { crate::since::TASK_TIMES }
     }
 }
 

@@ -2,8 +2,8 @@
 
 use proptest::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
+use tidegate_model::Told;
 use tidegate_model::ids::{ClaimId, ContactId, ConversationId, OfferId};
-use tidegate_model::internal::Told;
 use tidegate_model::name::QueueName;
 use tidegate_model::output::{Parked, Presence, Rescind, SeatNotice};
 use tidegate_model::port::{OpenClaim, OpenOffer, SeatSnapshot};

@@ -8,10 +8,9 @@
 
 use crate::figures::{Explained, Figures, HandOvers, Judged, OfClass, Orders, Report};
 use crate::intents::{Days, Had, Machines};
-use crate::internal::counted_exit;
 use crate::judge::{Automation, Known, WEEK, is_inbound};
 use crate::metrics::Passage;
-use crate::tally::Tally;
+use crate::tally::{Tally, counted_exit};
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use tidegate_core::payload;
 use tidegate_model::input::{Admin, Inbound, InboundAct, Input, SeatAct, SeatInput};

@@ -16,8 +16,6 @@ mod book;
 mod figures;
 mod gaps;
 mod intents;
-#[doc(hidden)]
-pub mod internal;
 mod judge;
 mod metrics;
 mod tally;
@@ -29,5 +27,5 @@ pub use gaps::{Gap, Measure, gaps};
 pub use intents::{INTENTS_MAX, Machines, Spans, Work};
 pub use judge::{Automation, DAY, JUDGEMENT, Known, Resolution, WEEK};
 pub use metrics::{Passage, ServiceLevel, Summary, WaitFigures};
-pub use tally::{Counts, Quantiles, Tally, TallyRecord};
+pub use tally::{Counts, Quantiles, Tally, TallyRecord, counted_exit};
 pub use trust::{EVIDENCE, Trust};

@@ -92,8 +92,9 @@ impl Counts {
         self.add(passage, passage.exit, within_ms);
     }
 
+    /// Like [`Counts::record`], with the rates following `counted` instead of the passage's exit.
     #[inline]
-    pub(crate) fn add(&mut self, passage: &Passage, counted: Exit, within_ms: u64) -> Option<(Waited, u64)> {
+    pub fn add(&mut self, passage: &Passage, counted: Exit, within_ms: u64) -> Option<(Waited, u64)> {
         self.contacts += 1;
         self.exits.count(passage.exit);
         let waited = passage.waited_ms().filter(|_| !matches!(passage.exit, Exit::Cancelled(_)))?;
@@ -292,6 +293,11 @@ impl Tally {
             service_level: ServiceLevel { within_ms: self.within_ms, offered, served, served_within, left_within },
         }
     }
+}
+
+/// The exit by which a contact counts towards rates. A customer who falls silent with an agent counts like one who leaves.
+pub const fn counted_exit(exit: Exit, is_with_agent: bool) -> Exit {
+    if is_with_agent && matches!(exit, Exit::TimedOut) { Exit::CustomerLeft } else { exit }
 }
 
 #[cfg(test)]

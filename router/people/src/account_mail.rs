@@ -9,7 +9,7 @@ use crate::mailer::{Mail, Mailbox, Mailer};
 use crate::users::{NODE, User, hash_of, new_code};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
-use tidegate_identity::internal::Identity;
+use tidegate_identity::Identity;
 use tidegate_model::TenantId;
 use tidegate_store::auth::Role;
 

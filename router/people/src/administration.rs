@@ -8,7 +8,7 @@ use arc_swap::ArcSwap;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
-use tidegate_feature::internal::RecordStore;
+use tidegate_feature::RecordStore;
 use tidegate_model::port::DeskTokens;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_node::node::{Cells, NodeHandle};

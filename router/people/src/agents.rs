@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use std::collections::HashMap;
 use std::sync::Arc;
-use tidegate_feature::internal::kinds;
+use tidegate_feature::kinds;
 use tidegate_model::port::Ingress as _;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_store::auth::Role;

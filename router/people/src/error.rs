@@ -3,11 +3,10 @@
 use crate::shards::DirectoryError;
 use serde_json::Value;
 use tidegate_core::policy::FileFaults;
-use tidegate_feature::internal::RecordError;
-use tidegate_model::Millis;
-use tidegate_model::internal::ShardId;
+use tidegate_feature::RecordError;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::PortError;
+use tidegate_model::{Millis, ShardId};
 use tidegate_node::node::{ActivateError, CreateTenantError};
 use tidegate_store::documents::DocumentError;
 use tidegate_store::keys::EraseError;

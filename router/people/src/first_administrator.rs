@@ -7,7 +7,7 @@ use crate::administration::Administration;
 use crate::error::Error;
 use crate::users::{INVITATION_LIFE_MS, NODE, User, hash_of, new_code};
 use serde::{Deserialize, Serialize};
-use tidegate_feature::internal::kinds;
+use tidegate_feature::kinds;
 use tidegate_store::auth::Role;
 use tidegate_store::documents::Document;
 

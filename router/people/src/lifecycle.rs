@@ -8,7 +8,7 @@ use crate::error::Error;
 use crate::users::NODE;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
-use tidegate_feature::internal::kinds;
+use tidegate_feature::kinds;
 use tidegate_model::TenantId;
 use tidegate_model::port::PortError;
 use tidegate_node::node::Cells;
@@ -92,7 +92,7 @@ pub fn lifecycle_of(documents: &Documents, tenant: TenantId) -> Lifecycle {
 
 /// Has the cells refuse suspended and deleted tenants. Call it before any channel starts.
 pub fn enforce_lifecycle(cells: &Cells, documents: Arc<Documents>) {
-    tidegate_node::internal::refuse_inactive_with(cells, move |tenant| lifecycle_of(&documents, tenant).check());
+    tidegate_node::node::refuse_inactive_with(cells, move |tenant| lifecycle_of(&documents, tenant).check());
 }
 
 /// Whether a note, an object or a policy text with this file name may have been removed with its tenant.

@@ -9,7 +9,7 @@ use crate::error::Error;
 use crate::users::{NODE, User};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
-use tidegate_feature::internal::kinds;
+use tidegate_feature::kinds;
 use tidegate_model::TenantId;
 use tidegate_store::documents::Document;
 

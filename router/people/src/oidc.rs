@@ -239,14 +239,14 @@ impl Provider {
     }
 
     /// Lets every process with this secret finish the sign-ins that this one starts.
-    #[doc(hidden)]
     #[must_use]
     pub fn shared_by(mut self, secret: &[u8]) -> Self {
         self.states.share(secret);
         self
     }
 
-    pub(crate) fn follow_secrets(&self, secrets: state::Secrets) {
+    /// Has a provider sign its states with the first of these secrets and accept all of them, whatever they are at the time.
+    pub fn follow_secrets(&self, secrets: state::Secrets) {
         self.states.secrets.get_or_init(|| secrets);
     }
 
@@ -449,12 +449,12 @@ impl Provider {
         alike.iter().filter(|(known, ..)| ignores_case || known == login).map(|(_, tenant, seat, _)| (*tenant, *seat)).collect()
     }
 
-    #[doc(hidden)]
     pub fn replace_logins(&self, logins: Vec<(String, TenantId, SeatId, u32)>) {
         self.logins.store(Arc::new(logins));
     }
 
-    pub(crate) fn replace_map(&self, map: Vec<RoleOf>) {
+    /// Gives a provider another map of roles. Open sessions stay open.
+    pub fn replace_map(&self, map: Vec<RoleOf>) {
         self.map.store(Arc::new(map));
     }
 

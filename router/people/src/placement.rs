@@ -6,9 +6,8 @@ use crate::shards::{ListedShard, Placement, Shards};
 use futures_util::future::join_all;
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use tidegate_model::TenantId;
-use tidegate_model::internal::ShardId;
 use tidegate_model::port::PortError;
+use tidegate_model::{ShardId, TenantId};
 use tidegate_node::node::NodeHandle;
 
 /// So many open contacts weigh as much as one tenant, as among a shard's cells.

@@ -4,7 +4,7 @@ use crate::administration::Administration;
 use crate::error::Error;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
-use tidegate_feature::internal::kinds;
+use tidegate_feature::kinds;
 use tidegate_model::TenantId;
 use tidegate_node::node::ActivePolicy;
 use tidegate_store::documents::Document;

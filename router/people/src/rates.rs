@@ -76,7 +76,6 @@ impl<K: Hash + Eq> Keyed<K> {
 }
 
 /// The buckets of an API.
-#[doc(hidden)]
 pub struct Rates {
     pub limits: RateLimits,
     started: Instant,
@@ -153,7 +152,7 @@ impl Rates {
     }
 
     /// Somebody asks for a password reset. It counts alike whether or not `name` is a user's.
-    pub(crate) fn reset(&self, name: &str, address: Option<IpAddr>) -> Result<(), Error> {
+    pub fn reset(&self, name: &str, address: Option<IpAddr>) -> Result<(), Error> {
         let ((addresses, names), now) = (&self.resets, self.now());
         let taken = addresses.take(address.map(counted), Timestamp(now.0 / SLOWER));
         taken.map_err(|span| Error::RateLimited("password resets from this address", Millis(span.0 * SLOWER)))?;

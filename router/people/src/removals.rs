@@ -5,10 +5,9 @@ use crate::error::Error;
 use crate::users::{NODE, User};
 use serde::{Deserialize, Serialize};
 use std::io;
-use tidegate_feature::internal::{RecordError, kinds};
+use tidegate_feature::{RecordError, kinds};
 use tidegate_model::TenantId;
-use tidegate_store::internal::records::{BodyKey, Row, Step};
-use tidegate_store::internal::token_changed_ms;
+use tidegate_store::records::{BodyKey, Row, Step};
 
 /// What was removed, by the ids that it had then. Its serialised form is stored.
 #[derive(Clone, Serialize, Deserialize)]
@@ -116,7 +115,7 @@ impl Administration {
 
     /// The same for a token's former secret, which a backup would bring back.
     pub async fn note_rotation(&self, id: &str) {
-        if let Some(changed_ms) = self.issuer().ok().and_then(|issuer| token_changed_ms(&issuer.tokens, id)) {
+        if let Some(changed_ms) = self.issuer().ok().and_then(|issuer| issuer.tokens.changed_ms(id)) {
             self.note_removal(TenantId::NONE, &Removal::TokenSecret { id: id.to_owned(), changed_ms }).await;
         }
     }
@@ -145,8 +144,7 @@ impl Administration {
 
     /// Revokes a token again, if the backup had it as it was before `before_ms`.
     pub async fn repeat_revocation(&self, id: &str, before_ms: u64) -> Result<(), Error> {
-        let is_known =
-            self.issuer().is_ok_and(|issuer| token_changed_ms(&issuer.tokens, id).is_some_and(|at_ms| at_ms < before_ms));
+        let is_known = self.issuer().is_ok_and(|issuer| issuer.tokens.changed_ms(id).is_some_and(|at_ms| at_ms < before_ms));
         if is_known { self.end_token(id).await } else { Ok(()) }
     }
 

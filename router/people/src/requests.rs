@@ -4,9 +4,9 @@ use crate::administration::Administration;
 use crate::error::Error;
 use crate::lifecycle::{Lifecycle, lifecycle_of};
 use std::time::Duration;
-use tidegate_feature::internal::{RecordError, RecordLock, kinds};
+use tidegate_feature::{RecordError, RecordLock, kinds};
 use tidegate_model::TenantId;
-use tidegate_store::internal::records::{ResponseKey, Step};
+use tidegate_store::records::{ResponseKey, Step};
 
 /// The stored responses of one tenant's tokens, and of node-wide ones. Further ones are kept in memory only.
 const RESPONSES_MAX: u64 = 100_000;

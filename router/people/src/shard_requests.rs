@@ -14,9 +14,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::time::Duration;
 use tidegate_core::tenant::SeatAccess;
-use tidegate_model::internal::ShardId;
 use tidegate_model::port::PortError;
-use tidegate_model::{SeatId, TenantId};
+use tidegate_model::{SeatId, ShardId, TenantId};
 use tidegate_store::audit::Actor;
 
 /// How long another shard may take to read, and to write or send mail. Both are less than a request may take.

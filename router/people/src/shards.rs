@@ -3,8 +3,7 @@
 use futures_util::future::BoxFuture;
 use serde_json::Value;
 use std::time::Duration;
-use tidegate_model::internal::ShardId;
-use tidegate_model::{NodeId, TenantId};
+use tidegate_model::{NodeId, ShardId, TenantId};
 
 /// A shard as the configuration lists it.
 pub struct ListedShard {

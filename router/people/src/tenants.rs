@@ -9,13 +9,11 @@ use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_core::Tenant;
-use tidegate_feature::internal::kinds;
-use tidegate_model::internal::{ShardId, size};
+use tidegate_feature::kinds;
 use tidegate_model::limits::Limits;
 use tidegate_model::policy::{AccountProfile, Delivery};
 use tidegate_model::port::PortError;
-use tidegate_model::{AccountId, CellId, TenantId};
-use tidegate_node::internal::create_tenant_in;
+use tidegate_model::{AccountId, CellId, ShardId, TenantId, size};
 use tidegate_node::node::{GLANCE, NodeHandle, PolicyText, TenantConfig};
 use tidegate_store::documents::Document;
 
@@ -115,7 +113,7 @@ impl Administration {
 
     /// A tenant of this shard, with its size.
     pub async fn describe_tenant(&self, tenant: TenantId) -> TenantSummary {
-        let name = |machine: &Tenant| size::name(&tidegate_core::internal::limits(machine));
+        let name = |machine: &Tenant| size::name(&machine.limits());
         let size = self.node(tenant).glance(tenant, tokio::time::Instant::now() + GLANCE, name).await;
         TenantSummary { size: size.map(str::to_owned), ..self.summary(tenant) }
     }
@@ -200,12 +198,12 @@ impl Administration {
         };
         let _editing = self.editing(id).await;
         let created = match cell {
-            Some(cell) => create_tenant_in(&self.cells, CellId(cell), config).await,
+            Some(cell) => self.cells.create_tenant_in(CellId(cell), config).await,
             None => self.cells.create_tenant(config).await,
         };
         let is_new = created.map_err(Error::CreateTenant)?;
         if let Some(limits) = limits
-            && tidegate_node::internal::grow_tenant(self.node(id), id, limits).await.map_err(Error::CreateTenant)?.is_gt()
+            && tidegate_node::node::grow_tenant(self.node(id), id, limits).await.map_err(Error::CreateTenant)?.is_gt()
         {
             return Err(Error::OtherSize);
         }

@@ -7,7 +7,7 @@ use crate::error::Error;
 use crate::sessions::is_persons_session;
 use crate::users::{NODE, User};
 use serde::{Deserialize, Serialize};
-use tidegate_feature::internal::kinds;
+use tidegate_feature::kinds;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_store::auth::{AdminGrant, TokenView};
 use tidegate_store::documents::Document;

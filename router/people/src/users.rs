@@ -6,7 +6,7 @@ use crate::revision::{Precondition, Revision};
 use crate::totp::Totp;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use tidegate_feature::internal::kinds;
+use tidegate_feature::kinds;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_store::auth::{AdminGrant, Role};
 use tidegate_store::documents::Document;

@@ -5,10 +5,9 @@ use parking_lot::Mutex;
 use std::future::ready;
 use std::sync::Arc;
 use tidegate_model::input::{Input, SeatAct};
-use tidegate_model::internal::Told;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{BoxFuture, Ingress, PortError, SeatPort, SeatSink, Watch};
-use tidegate_model::{ContactId, ConversationId, SeatId, TenantId, codec};
+use tidegate_model::{ContactId, ConversationId, SeatId, TenantId, Told, codec};
 
 /// What a desk has been told. Whoever serves the desk next tells it only what differs.
 pub type DeskMemory = Arc<Mutex<Told>>;

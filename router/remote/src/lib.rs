@@ -22,10 +22,6 @@ mod protocol;
 mod tests;
 mod watchers;
 
-/// Shared with Tidegate's other crates, and not part of the interface.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::backend::{Backend, DeskMemory};
-    pub use crate::client::Directory;
-    pub use crate::ports::{Gauge, RoutedPorts};
-}
+pub use backend::{Backend, DeskMemory};
+pub use client::Directory;
+pub use ports::{Gauge, RoutedPorts};

@@ -8,9 +8,8 @@ use std::borrow::Cow;
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
-use tidegate_model::TenantId;
-use tidegate_model::internal::ShardId;
 use tidegate_model::port::{BoxFuture, PortError};
+use tidegate_model::{ShardId, TenantId};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 

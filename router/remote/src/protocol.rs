@@ -3,12 +3,11 @@
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use tidegate_model::hours::Closure;
-use tidegate_model::internal::Told;
 use tidegate_model::output::{Outcome, SeatNotice};
 use tidegate_model::port::{
     Catalogue, HistoryPage, OfferContext, OtherConversation, PortError, Replies, SeatSnapshot, SeatStatus, Standing, TranscriptItem,
 };
-use tidegate_model::{AccountId, ConversationId, CustomerId, Millis, QueueName, SeatId, TenantId, Term, Timestamp};
+use tidegate_model::{AccountId, ConversationId, CustomerId, Millis, QueueName, SeatId, TenantId, Term, Timestamp, Told};
 
 /// The version of these messages. It travels as the link's term.
 pub(crate) const VERSION: Term = Term(1);

@@ -14,9 +14,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 use tidegate_model::input::{Input, SeatAct, SeatInput};
-use tidegate_model::internal::ShardId;
 use tidegate_model::port::{Egress, PortError, SeatSink, Watch};
-use tidegate_model::{CommandId, ConversationId, SeatId, TenantId};
+use tidegate_model::{CommandId, ConversationId, SeatId, ShardId, TenantId};
 
 /// The pause after `Busy`.
 const ASK_AGAIN: Duration = Duration::from_millis(250);

@@ -95,23 +95,16 @@ mod snapshot;
 mod status;
 mod stopped;
 
-/// Shared with Tidegate's other crates, and not part of the interface.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::import::Import;
-    pub use crate::node::set_round_trip;
-    pub use crate::refound::refound_as;
-}
-
 pub use config::{Config, Limits, Retain, Timing};
 pub use feed::{Event, Feed, FeedError, Index, Part, Record};
 pub use files::{Files, FilesError, Place};
 pub use group::{BarrierError, ChangeError, Group};
-pub use node::{CloseError, Damage, Node, OpenError, Opened, Otherwise, StartError};
+pub use import::Import;
+pub use node::{CloseError, Damage, Node, OpenError, Opened, Otherwise, StartError, set_round_trip};
 pub use openraft_rt::AsyncRuntime as Runtime;
 pub use openraft_rt_tokio::TokioRuntime as Tokio;
 pub use propose::ProposeError;
-pub use refound::{RefoundError, refound};
+pub use refound::{RefoundError, refound, refound_as};
 pub use snapshot::{NoSnapshots, Snapshot, SnapshotSink, Snapshots};
 pub use status::{Counts, Role, Status};
 pub use stopped::{Stopped, Told};

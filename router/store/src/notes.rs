@@ -108,7 +108,6 @@ async fn blocking<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send
     done.map_err(|error| NoteError::Disk { what: error.to_string() })
 }
 
-#[doc(hidden)]
 pub fn read(dir: &dyn Directory, name: &str) -> io::Result<Option<Vec<u8>>> {
     let Some(bytes) = dir.read(name)? else { return Ok(None) };
     match bytes.split_first_chunk::<HASH_BYTES>() {
@@ -117,7 +116,6 @@ pub fn read(dir: &dyn Directory, name: &str) -> io::Result<Option<Vec<u8>>> {
     }
 }
 
-#[doc(hidden)]
 pub fn write(dir: &dyn Directory, name: &str, note: &[u8]) -> io::Result<()> {
     dir.replace(name, &[blake3::hash(note).as_bytes(), note].concat())
 }

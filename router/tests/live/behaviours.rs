@@ -7,11 +7,11 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tidegate_core::SEM_VERSION;
-use tidegate_core::internal::behaviour_progress;
+use tidegate_core::tenant::behaviour_progress;
 use tidegate_journal::FaultyDisk;
 use tidegate_model::annotation::Annotation;
+use tidegate_model::behaviour::BehaviourId;
 use tidegate_model::input::{Inbound, InboundAct, Input};
-use tidegate_model::internal::behaviour::BehaviourId;
 use tidegate_model::name::symbol;
 use tidegate_model::output::{Item, Outcome};
 use tidegate_model::port::{Ingress as _, PortError, TranscriptItem};
@@ -237,7 +237,7 @@ async fn an_input_of_another_term_is_not_logged() {
     let node = node(0, 1).await;
     let hello = Input::Inbound(crate::support::inbound(WEB, CHAT, fresh(), InboundAct::Message { body: b"Hello" }));
     let term = node.cell().term();
-    let submit = |term| tidegate_cell::internal::submit_in_term(node.cell(), term, TENANT, &hello);
+    let submit = |term| tidegate_cell::cell::submit_in_term(node.cell(), term, TENANT, &hello);
     assert!(submit(Term(term.0 - 1)).await.is_err());
     assert!(matches!(submit(term).await, Ok(Outcome::Done { .. })));
 }

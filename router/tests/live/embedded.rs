@@ -57,7 +57,7 @@ async fn a_full_table_grows_once_for_all_who_meet_it() -> Result<(), Error> {
     for first in (1..1_300).step_by(100) {
         join_all((first..first + 100).map(|id| router.set_agent(agent(id)))).await.into_iter().collect::<Result<(), _>>()?;
     }
-    let seats = router.read(|tenant| (tenant.seats().len(), tidegate_core::internal::limits(tenant).seats)).await?;
+    let seats = router.read(|tenant| (tenant.seats().len(), tenant.limits().seats)).await?;
     assert_eq!(seats, (1_300, 2_048));
     router.close().await
 }

@@ -12,7 +12,7 @@ use tidegate_model::{CommandId, Level, Millis, NodeId, SeatId};
 use tidegate_router::node::NodeHandle;
 
 fn suspend(node: &NodeHandle) {
-    tidegate_node::internal::refuse_inactive_with(&node.clone().into(), |_| Err(PortError::Suspended));
+    tidegate_node::node::refuse_inactive_with(&node.clone().into(), |_| Err(PortError::Suspended));
 }
 
 fn call(event: CallEvent) -> InboundAct<'static> {

@@ -23,11 +23,5 @@ pub use client::check_url;
 pub use run::Webhooks;
 pub use tidegate_store::webhook::*;
 
-#[doc(hidden)]
 pub use run::Signal;
-
-/// Shared with Tidegate's other crates, and not part of the interface.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::run::{EventSource, replace_tenant, save_tenant};
-}
+pub use run::{EventSource, replace_tenant, save_tenant};

@@ -58,7 +58,6 @@ pub trait EventSource: Send + Sync {
 }
 
 /// Wakes a reader when there may be more events.
-#[doc(hidden)]
 pub trait Signal: Send {
     /// Whether there were any since the last call.
     fn take(&mut self) -> bool;
@@ -162,7 +161,6 @@ impl Webhooks {
     /// # Errors
     /// What is kept, or settings that cannot be read: a node that silently forgets a subscription would lose its events. A
     /// damaged cursor pauses its subscription instead.
-    #[doc(hidden)]
     pub async fn start(
         config: WebhooksConfig,
         store: Arc<dyn Store>,
@@ -205,7 +203,6 @@ impl Webhooks {
     }
 
     /// Ends all loops; attempts under way are dropped (and made again later), cursors are saved.
-    #[doc(hidden)]
     pub async fn stop(&self) {
         self.inner.stopping.store(true, Ordering::Release);
         let all: Vec<_> = self.inner.hooks.lock().values().cloned().collect();

@@ -41,14 +41,8 @@ pub use config::Config;
 pub use keys::{Identity, KeyFiles, KeyId};
 pub use links::{LinkHandle, LinkHost};
 pub use node::{Farewell, Listener, NodeWire, StartError, When};
+pub use notice::{publish_notice, read_notice};
+pub use probe::{Probed, probe};
+pub use streams::{ConnectionId, Stream, connection_to, describe_to_probes, host_streams, open_stream};
 pub use trust::AllowList;
 pub use view::{PeerView, Standing};
-
-/// Shared with Tidegate's other crates, and not part of the interface.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::notice::{publish_notice, read_notice};
-    pub use crate::probe::{Probed, probe};
-    pub use crate::streams::describe_to_probes;
-    pub use crate::streams::{ConnectionId, Stream, connection_to, host_streams, open_stream};
-}

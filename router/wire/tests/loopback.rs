@@ -9,11 +9,11 @@ use std::time::Duration;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId, Wire, WireError};
 use tidegate_model::{CellId, Millis, NodeId, Term, Timestamp};
-use tidegate_wire::internal::{connection_to, host_streams, open_stream};
 use tidegate_wire::keys::KeyError;
 use tidegate_wire::link::LinkId;
 use tidegate_wire::parting::Cause;
-use tidegate_wire::{AllowList, Config, Identity, KeyFiles, KeyId, LinkHandle, LinkHost, NodeWire, Standing};
+use tidegate_wire::{AllowList, Config, Identity, KeyFiles, KeyId, LinkHandle, LinkHost, NodeWire, Standing, connection_to};
+use tidegate_wire::{host_streams, open_stream};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 const CELL: CellId = CellId(2);

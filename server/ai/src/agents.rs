@@ -15,16 +15,15 @@ use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
-use tidegate_ai::internal::Library;
-use tidegate_ai::{AiAgent, Learnt, Modes};
+use tidegate_ai::{AiAgent, Learnt, Library, Modes};
 use tidegate_channels::NameTable;
 use tidegate_channels::desk::Assistant;
-use tidegate_feature::internal::{Job, JobRunner};
+use tidegate_feature::{Job, JobRunner};
 use tidegate_model::{ClassName, SeatId, TenantId};
 use tidegate_router::cluster::Reign;
 use tidegate_router::documents::{Document, Documents};
 use tidegate_router::http::FaqEntry;
-use tidegate_router::internal::knowledge::KnowledgeService;
+use tidegate_router::http::workplace::knowledge::KnowledgeService;
 use tidegate_router::node::{Cells, NodeHandle};
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinHandle;
@@ -207,7 +206,7 @@ impl Agents {
     }
 
     /// Makes these the tenant's documents from the next [`Self::set`] on.
-    pub fn set_documents(&self, tenant: TenantId, documents: &[Arc<tidegate_answers::internal::Document>]) {
+    pub fn set_documents(&self, tenant: TenantId, documents: &[Arc<tidegate_answers::Document>]) {
         let mut state = self.state.lock();
         let before = state.libraries.remove(&tenant);
         if !documents.is_empty() {
@@ -252,7 +251,7 @@ impl Agents {
         state.retiring.retain(|_, task| !task.is_finished());
         let seats: BTreeSet<_> = configs.iter().flat_map(AiConfig::seats).collect();
         seats.iter().for_each(|seat| self.names.mark_ai(tenant, *seat));
-        old_seats.difference(&seats).for_each(|seat| tidegate_channels::internal::unmark_ai(&self.names, tenant, *seat));
+        old_seats.difference(&seats).for_each(|seat| self.names.unmark_ai(tenant, *seat));
         let given_up = now.iter_mut().flat_map(Agent::take_spare_runs);
         for (seat, run) in before.into_iter().flat_map(|agent| agent.runs).chain(given_up) {
             state.retiring.insert((tenant, seat), run.end(Order::Retire));

@@ -6,13 +6,12 @@ use parking_lot::RwLock;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_ai::Modes;
-use tidegate_ai::internal::{Answering, Audience, Finding};
 use tidegate_ai::mind::{BEFORE_MAX, Line, Question, Speaker};
+use tidegate_ai::{Answering, Audience, Finding, Modes};
 use tidegate_answers::dialogue::{Found, LABELS, Mode};
 use tidegate_answers::signals::{Mood, Signals};
 use tidegate_channels::desk::{Assistant, Draft, Hint, Judged, Said};
-use tidegate_channels::internal::{Markup, render_markdown};
+use tidegate_channels::{Markup, render_markdown};
 use tidegate_model::TenantId;
 use tidegate_model::port::BoxFuture;
 

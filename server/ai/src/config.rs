@@ -8,9 +8,8 @@ use tidegate_ai::AiAgent;
 use tidegate_answers::dialogue::Mode;
 use tidegate_answers::faq::{Faq, FaqError, Finding, Format};
 use tidegate_channels::channel::Contents;
-use tidegate_model::internal::pool;
 use tidegate_model::policy::AgentProfile;
-use tidegate_model::{SeatId, TenantId};
+use tidegate_model::{SeatId, TenantId, pool};
 
 /// An AI agent as configured.
 #[derive(Clone, Debug, PartialEq)]

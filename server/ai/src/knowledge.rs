@@ -2,16 +2,17 @@
 
 use super::beside::{Beside, CITATION_LEADS};
 use futures_util::future::BoxFuture;
-use tidegate_ai::internal::{Answer, Answerer, Answering, Audience, Finding, InternalExcerpt, Matching};
 use tidegate_ai::mind::Question;
+use tidegate_ai::{Answer, Answerer, Answering, Audience, Finding, InternalExcerpt, Matching};
 use tidegate_answers::dialogue::{Found, Mode};
-use tidegate_answers::internal::{Action, Document, Excerpt};
+use tidegate_answers::faq::Action;
+use tidegate_answers::{Document, Excerpt};
 use tidegate_http::Problem;
 use tidegate_model::{Millis, TenantId};
-use tidegate_router::internal::knowledge::{
+use tidegate_router::http::workplace::knowledge::{
     KnowledgeAnswer, KnowledgePassage, KnowledgeQuestion, KnowledgeSearch, KnowledgeService,
 };
-use tidegate_services::internal::unknown;
+use tidegate_services::unknown;
 
 /// Less than the API gives a request.
 const ANSWER_WITHIN: std::time::Duration = std::time::Duration::from_secs(25);

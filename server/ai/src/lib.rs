@@ -28,27 +28,19 @@ mod upgrade;
 mod verdicts;
 mod voice_messages;
 
-use agents::Agents;
-use config::AiConfig;
-use services::NodeServices;
-
-/// Shared with Tidegate's other crates, and not part of the interface.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::agents::Agents;
-    pub use crate::built_in::{BuiltInModel, DOWNLOAD_BYTES, HUGGING_FACE, ModelSource, embedder_in, install_model};
-    pub use crate::cards::{CardSettings, Cards, Rule as CardRule};
-    pub use crate::config::{AiConfig, read_faq, read_faq_from};
-    pub use crate::documents::{Text as DocumentText, read as read_document};
-    pub use crate::learning::{Evidence, ReadEvidence};
-    pub use crate::minds::answerer;
-    pub use crate::model::{EmbeddingsConfig, Endpoint, ModelConfig};
-    pub use crate::probe::{test as test_agent, test_models};
-    pub use crate::replay::{Case, CaseReader, Comparison, Setup, decode_text, start as start_replay};
-    pub use crate::seats::hand_over_removed;
-    pub use crate::services::NodeServices;
-    pub use crate::start_form::FormStarter;
-    pub use crate::trust::{AiMode, TrustFile, by_symbol, named, names};
-    pub use crate::verdicts::{Verdicts, VerdictsFeature};
-    pub use crate::voice_messages::VoiceMessages;
-}
+pub use agents::Agents;
+pub use built_in::{BuiltInModel, DOWNLOAD_BYTES, HUGGING_FACE, ModelSource, embedder_in, install_model};
+pub use cards::{CardSettings, Cards, Rule as CardRule};
+pub use config::{AiConfig, read_faq, read_faq_from};
+pub use documents::{Text as DocumentText, read as read_document};
+pub use learning::{Evidence, ReadEvidence};
+pub use minds::answerer;
+pub use model::{EmbeddingsConfig, Endpoint, ModelConfig};
+pub use probe::{test as test_agent, test_models};
+pub use replay::{Case, CaseReader, Comparison, Setup, decode_text, start as start_replay};
+pub use seats::hand_over_removed;
+pub use services::NodeServices;
+pub use start_form::FormStarter;
+pub use trust::{AiMode, TrustFile, by_symbol, named, names};
+pub use verdicts::{Verdicts, VerdictsFeature};
+pub use voice_messages::VoiceMessages;

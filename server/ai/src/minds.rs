@@ -10,17 +10,15 @@ use parking_lot::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
-use tidegate_ai::Faqs;
-use tidegate_ai::internal::{Answer, Answerer, Answering, Audience, Embedder, FaqAnswer, Finding, Library, Matching, Writer};
 use tidegate_ai::mind::{Fault, Line, Question};
+use tidegate_ai::{Answer, Answerer, Answering, Audience, Embedder, FaqAnswer, Faqs, Finding, Library, Matching, Writer};
 use tidegate_answers::answer::Answers;
-use tidegate_answers::faq::{Entry, Faq};
-use tidegate_answers::internal::{Action, add_entries};
+use tidegate_answers::faq::{Action, Entry, Faq, add_entries};
 use tidegate_answers::text::is_han;
 use tidegate_model::port::BoxFuture;
+use tidegate_model_client::PictureError;
 use tidegate_model_client::assist::Costly;
 use tidegate_model_client::client::{Client, SetupError};
-use tidegate_model_client::internal::PictureError;
 use tidegate_model_client::written::Outward;
 use tidegate_router::http::FaqEntry;
 use tokio::sync::{Semaphore, watch};
@@ -97,7 +95,7 @@ fn merged(mut faqs: Vec<Faq>, entries: &[FaqEntry]) -> Vec<Faq> {
     let is_chinese = |questions: &[String]| questions.first().is_some_and(|question| question.contains(is_han));
     for chinese in [false, true] {
         let entry = |entry: FaqEntry| {
-            let (tool, form) = tidegate_router::internal::tool_and_form(&entry);
+            let (tool, form) = tidegate_router::http::tool_and_form(&entry);
             let FaqEntry { id, questions, answer, .. } = entry;
             let action = tool.map(Action::Tool).or_else(|| form.map(Action::Form));
             (Entry { id, questions, answer, intent: None, person: false, line: 0 }, action)
@@ -373,7 +371,7 @@ mod tests {
         ]);
         let added: Vec<FaqEntry> = serde_json::from_value(added).expect("entries");
         let faqs = merged(faq("Here.", 3).to_vec(), &added);
-        let actions = faqs.iter().flat_map(tidegate_answers::internal::actions);
+        let actions = faqs.iter().flat_map(tidegate_answers::faq::actions);
         let found: Vec<_> = actions.map(|(entry, action)| (entry.id.as_str(), action.clone())).collect();
         assert_eq!(found, [("a", Action::Tool("track".into())), ("b", Action::Form("return".into()))]);
     }

@@ -3,13 +3,12 @@
 //! What it may say, and from what, is `tidegate_ai::model`'s.
 
 use std::time::Duration;
-use tidegate_ai::internal::Embedder;
+use tidegate_ai::Embedder;
+use tidegate_answers::Thresholds;
 use tidegate_answers::dialogue::Mode;
-use tidegate_answers::internal::Thresholds;
 use tidegate_http::Egress;
-use tidegate_model_client::client::{Client, Key, Phases, Provider, Setup, SetupError};
+use tidegate_model_client::client::{Client, Key, Phases, Provider, Setup, SetupError, client_within};
 use tidegate_model_client::gate::PerMinute;
-use tidegate_model_client::internal::client_within;
 
 /// The endpoints' names in logs and tests.
 pub(super) const NAMES: [&str; 2] = ["model", "second"];

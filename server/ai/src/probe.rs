@@ -8,11 +8,9 @@ use std::io::ErrorKind;
 use std::sync::Arc;
 use tidegate_channels::channel::TestStep;
 use tidegate_model_client::assist::{Line, Source};
-use tidegate_model_client::client::{Client, Fault, NoAnswer};
-use tidegate_model_client::internal::{
-    Discarded, Outcome, PictureError, Request, compose, describe, embed, last_reason, refuses_tools,
-};
+use tidegate_model_client::client::{Client, Fault, NoAnswer, embed};
 use tidegate_model_client::written::Outward;
+use tidegate_model_client::{Discarded, Outcome, PictureError, Request, compose, describe};
 use tokio::time::{Instant, timeout};
 
 /// A black PNG of 64 by 64 pixels. Some models refuse a smaller one.
@@ -89,7 +87,7 @@ async fn converse(model: &ModelConfig, endpoint: &Endpoint, guidance: &str) -> R
         }
     }
     let mut detail = format!("the model answered two turns from a source in {} ms", began.elapsed().as_millis());
-    if refuses_tools(&client) {
+    if client.refuses_tools() {
         detail += &format!("; it takes no tools, so it cannot propose yours{}", provider_says(&client));
     }
     Ok(detail)
@@ -106,7 +104,7 @@ fn answer_of(outcome: Outcome) -> Result<String, String> {
 }
 
 fn provider_says(client: &Client) -> String {
-    last_reason(client).map(|reason| format!("; the provider says: {reason}")).unwrap_or_default()
+    client.last_reason().map(|reason| format!("; the provider says: {reason}")).unwrap_or_default()
 }
 
 async fn explain(fault: NoAnswer, client: &Client, model: &ModelConfig, endpoint: &Endpoint) -> String {
@@ -126,7 +124,7 @@ async fn explain(fault: NoAnswer, client: &Client, model: &ModelConfig, endpoint
 
 async fn why_not_reached(model: &ModelConfig, endpoint: &Endpoint) -> String {
     let (host, port) = endpoint.host().unwrap_or_default();
-    let cause = match timeout(model.first_token_timeout / 2, tidegate_http::internal::connect(&model.egress, &host, port)).await {
+    let cause = match timeout(model.first_token_timeout / 2, tidegate_http::connect(&model.egress, &host, port)).await {
         Ok(Ok(_)) if endpoint.address.starts_with("https") => {
             "TLS failed; check the server's certificate, or use http://".to_owned()
         }

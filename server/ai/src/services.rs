@@ -6,20 +6,19 @@ use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_ai::internal::{Answerer, ArgumentInfo, Note, Services, ToolInfo, ToolOutcome, ToolRequest};
-use tidegate_answers::internal::form::Forms;
+use tidegate_ai::{Answerer, ArgumentInfo, Note, Services, ToolInfo, ToolOutcome, ToolRequest};
+use tidegate_answers::form::Forms;
 use tidegate_channels::provider::media::whole;
 use tidegate_model::file::{Blobs, FileHash};
 use tidegate_model::input::{Inbound, InboundAct};
-use tidegate_model::internal::unavailable;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{BoxFuture, Ingress as _, PortError, TranscriptItem};
-use tidegate_model::{ConversationId, CustomerId, EventId, SeatId, TenantId};
-use tidegate_model_client::internal::PICTURE_BYTES_MAX;
+use tidegate_model::{ConversationId, CustomerId, EventId, SeatId, TenantId, unavailable};
+use tidegate_model_client::PICTURE_BYTES_MAX;
 use tidegate_model_client::tools::{TOOLS_MAX, Toolbox};
 use tidegate_router::node::Cells;
-use tidegate_services::internal::{Context, LiveForms, Senders};
-use tidegate_tools::internal::{Call, Language, ToolArgument, ToolArgumentType, ToolCallState, Tools};
+use tidegate_services::{Context, LiveForms, Senders};
+use tidegate_tools::{Call, Language, ToolArgument, ToolArgumentType, ToolCallState, Tools};
 
 /// After this, a person takes over from a confirmed write. The customer is still told its outcome.
 const WRITE_WITHIN: Duration = Duration::from_secs(30);
@@ -126,7 +125,7 @@ impl Services for SeatServices {
     }
 
     fn is_verified(&self, annotations: &[TranscriptItem]) -> bool {
-        tidegate_channels::internal::verified_customer(annotations).is_some()
+        tidegate_channels::verified_customer(annotations).is_some()
     }
 
     fn start_tool(&self, conversation: ConversationId, request: ToolRequest, is_chinese: bool) -> BoxFuture<ToolOutcome> {

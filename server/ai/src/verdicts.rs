@@ -14,14 +14,13 @@ use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tidegate_channels::desk::Judged;
-use tidegate_feature::internal::{Job, blocking};
+use tidegate_feature::{Job, blocking};
 use tidegate_history::History;
 use tidegate_model::{ConversationId, TenantId};
 use tidegate_router::files::{PRIVATE, replace};
-use tidegate_router::internal::{Opened, open_record, seal_in_conversation};
-use tidegate_router::keys::Keys;
+use tidegate_router::keys::{Keys, Opened, open_record, seal_in_conversation};
 use tidegate_router::node::Cells;
-use tidegate_services::internal::{self as services, Feature};
+use tidegate_services::Feature;
 use tokio::sync::Semaphore;
 
 /// Verdicts that may wait for the disk. A desk never does.
@@ -105,7 +104,7 @@ impl Verdicts {
             return tracing::warn!("an agent's verdict on a draft was not saved: the disk is slow");
         };
         let line = Line {
-            at: tidegate_services::internal::wall_ms() / 1_000,
+            at: tidegate_services::wall_ms() / 1_000,
             tenant: judged.tenant.0,
             seat: judged.seat.0,
             conversation: format!("{:032x}", judged.conversation.0),
@@ -185,14 +184,14 @@ impl Verdicts {
 
 impl VerdictsFeature {
     /// The desks record into `verdicts`.
-    pub fn new(context: &services::Context, verdicts: &Arc<Verdicts>) -> Arc<Self> {
+    pub fn new(context: &tidegate_services::Context, verdicts: &Arc<Verdicts>) -> Arc<Self> {
         Arc::new(Self { verdicts: Arc::clone(verdicts), history: context.history.clone() })
     }
 }
 
 impl Feature for VerdictsFeature {
     /// Runs [`Verdicts::encrypt_old_drafts`] at each start, because a restore can bring them back.
-    fn jobs(self: Arc<Self>, context: &services::Context) -> Vec<Job> {
+    fn jobs(self: Arc<Self>, context: &tidegate_services::Context) -> Vec<Job> {
         let state = (Arc::clone(&self.verdicts), context.cells.clone());
         vec![Job::fallible("draft-encryption", state, |(verdicts, cells)| async move {
             // A node that is catching up may lack keys that still exist.

@@ -4,7 +4,7 @@ use super::error::{Error, Result, Text, shown, text};
 use icu_normalizer::ComposingNormalizerBorrowed;
 use phonenumber::metadata::{DATABASE, Descriptor, Metadata};
 use serde::{Deserialize, Serialize};
-use tidegate_identity::internal::{Country, Identity};
+use tidegate_identity::{Country, Identity};
 use tidegate_model::{CustomerId, TenantId};
 use utoipa::ToSchema;
 

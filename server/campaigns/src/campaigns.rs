@@ -13,16 +13,15 @@ use crate::{do_not_call, removal};
 use serde_json::Value;
 use std::path::PathBuf;
 use std::sync::{Arc, Weak};
-use tidegate_channels::internal::CampaignRecords;
-use tidegate_channels::provider;
-use tidegate_feature::internal::{Job, JobRunner, Route, RouteGroup};
+use tidegate_channels::{CampaignRecords, provider};
+use tidegate_feature::{Job, JobRunner, Route, RouteGroup};
 use tidegate_http::Problem;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{ConversationId, CustomerId, Millis, TenantId, Timestamp};
-use tidegate_router::internal::Removal;
+use tidegate_people::Removal;
 use tidegate_router::node::Cells;
-use tidegate_services::internal::{Context, ErasedRecords, Feature, problem};
-use tidegate_sim::internal::ahead::LiveCampaign;
+use tidegate_services::{Context, ErasedRecords, Feature, problem};
+use tidegate_sim::ahead::LiveCampaign;
 
 /// A node's part.
 pub struct Campaigns {

@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use tidegate_feature::internal::kinds;
+use tidegate_feature::kinds;
 use tidegate_model::TenantId;
-use tidegate_router::documents::Documents;
-use tidegate_router::internal::records::{Row, WithRecords as _};
+use tidegate_router::documents::{Documents, WithRecords as _};
+use tidegate_store::records::Row;
 use utoipa::ToSchema;
 
 /// Customers' own opt-outs are taken beyond it.

@@ -1,6 +1,6 @@
 //! Errors of campaigns, in English and Chinese.
 
-pub(crate) use tidegate_handler::internal::{Error, ErrorKind, Language, Result, Text, text};
+pub(crate) use tidegate_handler::{Error, ErrorKind, Language, Result, Text, text};
 
 /// The beginning of something that a user sent, for a message.
 pub(crate) fn shown(sent: &str) -> String {

@@ -6,8 +6,8 @@ use super::operation::File;
 use super::row::{Outcome, Row, word};
 use serde::Deserialize;
 use std::collections::BTreeSet;
-use tidegate_exchange::internal::workbook::{self, Cell, Sheet};
-use tidegate_model::internal::spreadsheet::guarded_text;
+use tidegate_exchange::book::{Cell, Sheet};
+use tidegate_model::spreadsheet::guarded_text;
 
 /// A workbook is built in memory.
 const XLSX_CELLS_MAX: usize = 3_000_000;
@@ -79,8 +79,12 @@ pub(super) fn export(name: &str, rows: &[&Row], format: Format) -> Result<File> 
         }
         (Format::Xlsx, ..=XLSX_CELLS_MAX) if head.len() <= 16_384 => {
             let rows = rows.iter().map(|row| cells(row).into_iter().map(cell).collect()).collect();
-            let bytes = workbook::write(&[Sheet { name: "Results".to_owned(), head, rows, ..Sheet::default() }]);
-            Ok(File { name: format!("{name}.xlsx"), media_type: workbook::MEDIA_TYPE, bytes: bytes.map_err(Error::internal)? })
+            let bytes = tidegate_exchange::book::write(&[Sheet { name: "Results".to_owned(), head, rows, ..Sheet::default() }]);
+            Ok(File {
+                name: format!("{name}.xlsx"),
+                media_type: tidegate_exchange::book::MEDIA_TYPE,
+                bytes: bytes.map_err(Error::internal)?,
+            })
         }
         _ => Err(Error::new(
             ErrorKind::TooLarge,

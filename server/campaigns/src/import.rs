@@ -11,7 +11,7 @@ use super::store::Store;
 use serde::Serialize;
 use std::collections::HashSet;
 use std::sync::Arc;
-use tidegate_services::internal::wall_ms;
+use tidegate_services::wall_ms;
 use tokio::task::spawn_blocking;
 use utoipa::ToSchema;
 

@@ -9,10 +9,9 @@ use serde::{Deserialize, Serialize};
 use tidegate_cipher::{Secret, TAG};
 use tidegate_model::TenantId;
 use tidegate_model::port::PortError;
-use tidegate_router::internal::{Opened, open_record, record_key, seal_record};
-use tidegate_router::keys::Keys;
+use tidegate_router::keys::{Keys, Opened, open_record, record_key, seal_record};
 use tidegate_router::node::NodeHandle;
-use tidegate_services::internal::random;
+use tidegate_services::random;
 
 /// The record in the key store. Those of customers begin with a timestamp.
 const RECORD: u64 = 1;

@@ -5,7 +5,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_feature::internal::{Leader, Request, Resend};
+use tidegate_feature::{Leader, Request, Resend};
 use tidegate_model::TenantId;
 use tokio::time::{Instant, sleep};
 

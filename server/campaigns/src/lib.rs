@@ -46,11 +46,7 @@ mod upgrade;
 mod uploads;
 mod zones;
 
-/// Shared with Tidegate's other crates, and not part of the interface.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::campaigns::Campaigns;
-    pub use crate::forecast::{LookAhead, Simulation};
-    pub use crate::records::HEAD_RECORD;
-    pub use crate::upgrade::split_do_not_call;
-}
+pub use campaigns::Campaigns;
+pub use forecast::{LookAhead, Simulation};
+pub use records::HEAD_RECORD;
+pub use upgrade::split_do_not_call;

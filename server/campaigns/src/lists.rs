@@ -13,12 +13,12 @@ use super::row_view::RowView;
 use super::store::Store;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
-use tidegate_feature::internal::{Access, FORWARDED_BYTES_MAX, Paging, Route};
+use tidegate_feature::{Access, FORWARDED_BYTES_MAX, Paging, Route};
 use tidegate_http::schema::any_text;
+use tidegate_people::Removal;
 use tidegate_router::auth::Permission;
-use tidegate_router::http::Api;
-use tidegate_router::internal::{Removal, note_removal};
-use tidegate_services::internal::wall_ms;
+use tidegate_router::http::{Api, note_removal};
+use tidegate_services::wall_ms;
 use utoipa::ToSchema;
 
 const PAGE_ROWS_MAX: usize = 1_000;

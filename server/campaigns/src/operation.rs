@@ -6,14 +6,14 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::str::FromStr;
 use std::sync::Arc;
-use tidegate_feature::internal::{self as feature, Access, Route, Topic};
-use tidegate_handler::internal::{Body, Reply, Response, language_of, read_json};
-pub(crate) use tidegate_handler::internal::{File, NoBody, NoContent, Upload};
+use tidegate_feature::{Access, Route, Topic};
+use tidegate_handler::{Body, Reply, Response, language_of, read_json};
+pub(crate) use tidegate_handler::{File, NoBody, NoContent, Upload};
 use tidegate_http::Problem;
 use tidegate_http::json::{self, Json};
 use tidegate_model::{SeatId, TenantId};
 use tidegate_router::auth::Permission;
-use tidegate_services::internal::{describe_handler, problem, reply};
+use tidegate_services::{describe_handler, problem, reply};
 
 const TOPIC: Topic = Topic { name: "CALL CAMPAIGNS", is_compressed: true };
 const BODY_BYTES_MAX: usize = 128 << 10;
@@ -70,11 +70,11 @@ where
 }
 
 async fn serve<B: Send + 'static, R, F: Future<Output = Result<R>>>(
-    sent: feature::Request,
+    sent: tidegate_feature::Request,
     read: fn(Vec<u8>) -> Result<B>,
     handler: impl FnOnce(Request, B) -> F,
     respond: fn(R) -> Result<Response>,
-) -> Result<feature::Reply, Problem> {
+) -> Result<tidegate_feature::Reply, Problem> {
     let language = language_of(&sent.accept_language);
     let request = Request { tenant: sent.tenant, language, seat: sent.seat, parameters: [sent.params, sent.query].concat() };
     let bytes = sent.body;

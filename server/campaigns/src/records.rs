@@ -15,10 +15,10 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use tidegate_feature::internal::{deflate, inflate};
-use tidegate_handler::internal::{Action, Change, Store};
-use tidegate_router::internal::records::Step;
-use tidegate_services::internal::TenantStore;
+use tidegate_feature::{deflate, inflate};
+use tidegate_handler::{Action, Change, Store};
+use tidegate_services::TenantStore;
+use tidegate_store::records::Step;
 
 /// The record that has the key of the do-not-call list.
 pub const HEAD_RECORD: &[u8] = b"head/0";

@@ -13,12 +13,12 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::ids;
-use tidegate_feature::internal::Route;
+use tidegate_feature::Route;
 use tidegate_http::Problem;
 use tidegate_model::port::{BoxFuture, Ingress as _};
 use tidegate_model::{ConversationId, CustomerId, Millis, TenantId, Timestamp};
-use tidegate_router::internal::Removal;
-use tidegate_services::internal::{ErasedRecords, no_leader, problem, wall_ms};
+use tidegate_people::Removal;
+use tidegate_services::{ErasedRecords, no_leader, problem, wall_ms};
 
 const ERASE: &str = "eraseRows";
 pub(super) const REMOVE: &str = "removeRows";
@@ -82,8 +82,7 @@ async fn erase(routes: Arc<Routes>, Request { tenant, .. }: Request, whose: Whos
     };
     let found = routes.store.compute(tenant, find).await?;
     // An attempt is in its row only once it has ended.
-    let under_way =
-        routes.cells.of(tenant).query(tenant, |machine| tidegate_core::internal::campaigns(machine, Timestamp(0))).await;
+    let under_way = routes.cells.of(tenant).query(tenant, |machine| tidegate_core::tenant::campaigns(machine, Timestamp(0))).await;
     let under_way: Vec<_> = under_way.map_err(|_| no_leader())?.into_iter().flat_map(|it| it.attempts).collect();
     let mut rows = Vec::new();
     for (id, number, recipients) in found {

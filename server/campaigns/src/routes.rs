@@ -12,13 +12,13 @@ use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
 use std::sync::Arc;
-use tidegate_feature::internal::Route;
-use tidegate_handler::internal::{Body, Shape, read_json};
+use tidegate_feature::Route;
+use tidegate_handler::{Body, Shape, read_json};
 use tidegate_http::schema::any_text;
 use tidegate_model::TenantId;
 use tidegate_model::port::Ingress as _;
 use tidegate_router::node::Cells;
-use tidegate_services::internal::wall_ms;
+use tidegate_services::wall_ms;
 use utoipa::ToSchema;
 
 pub(super) struct Routes {

@@ -5,7 +5,7 @@ use super::error::{Text, shown, text};
 use super::zones;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use tidegate_identity::internal::Identity;
+use tidegate_identity::Identity;
 use tidegate_model::{CustomerId, TenantId};
 use utoipa::ToSchema;
 

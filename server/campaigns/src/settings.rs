@@ -5,7 +5,7 @@ use super::error::{Error, Result, text};
 use super::rules::Rules;
 use super::triggers::Trigger;
 use serde::{Deserialize, Serialize};
-use tidegate_channels::internal::{CallScript, MessageContent, MessageKind};
+use tidegate_channels::{CallScript, MessageContent, MessageKind};
 use utoipa::ToSchema;
 
 /// How a campaign's calls are made.

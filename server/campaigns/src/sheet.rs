@@ -15,9 +15,8 @@ use mapping::Use;
 use parts::{Fields, Parts, fields};
 use serde::Serialize;
 use std::collections::BTreeSet;
-use tidegate_exchange::internal::{displayed, header, multiline_fields, skipped_lines};
-use tidegate_exchange::table::{Row, Table};
-use tidegate_model::internal::spreadsheet::unguarded_text;
+use tidegate_exchange::table::{Row, Table, displayed, header, multiline_fields, skipped_lines};
+use tidegate_model::spreadsheet::unguarded_text;
 use utoipa::ToSchema;
 
 const COLUMNS_MAX: usize = 200;

@@ -10,14 +10,13 @@ use super::uploads::Uploads;
 use parking_lot::Mutex;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
-use tidegate_feature::internal::kinds;
+use tidegate_feature::kinds;
 use tidegate_model::output::CustomerChange;
 use tidegate_model::{ConversationId, TenantId};
-use tidegate_router::documents::Documents;
-use tidegate_router::internal::records::WithRecords as _;
-use tidegate_router::internal::{Lifecycle, announce, lifecycle_of};
+use tidegate_people::{Lifecycle, announce, lifecycle_of};
+use tidegate_router::documents::{Documents, WithRecords as _};
 use tidegate_router::node::Cells;
-use tidegate_services::internal::{Context, Deciding, Family, Replicas, Stores};
+use tidegate_services::{Context, Deciding, Family, Replicas, Stores};
 
 /// The records have no limit, because a result or an opt-out must never be refused. What is added has limits of its own.
 pub(crate) const FAMILY: Family = Family::of(&kinds::CAMPAIGNS);

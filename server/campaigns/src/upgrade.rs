@@ -2,8 +2,8 @@
 
 use crate::do_not_call::{Entry, row_of};
 use std::collections::BTreeMap;
-use tidegate_feature::internal::inflate;
-use tidegate_router::internal::records::Row;
+use tidegate_feature::inflate;
+use tidegate_store::records::Row;
 
 /// A record `list/BUCKET`: a part of the do-not-call list, as the entry of each hash.
 type Bucket = BTreeMap<u64, Entry>;

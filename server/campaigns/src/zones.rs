@@ -1,7 +1,7 @@
 //! The time zones that people write in a campaign's rows and rules.
 
 use jiff::tz::TimeZone;
-pub(super) use tidegate_channels::internal::{number_prefixes as prefixes, zones_of_number as of_number};
+pub(super) use tidegate_channels::{number_prefixes as prefixes, zones_of_number as of_number};
 
 /// What people in North America call a region, whose clocks change in summer, and the zones that may be meant.
 const ABBREVIATIONS: [(&str, &[&str]); 7] = [

@@ -14,13 +14,9 @@ mod forwarding;
 mod listener;
 mod settings;
 
-/// Shared with Tidegate's other crates, and not part of the interface.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::catch_up::after_catching_up;
-    pub use crate::cells::{join_cells, open_keys, start_cell};
-    pub use crate::forwarding::{Directory, Forwarder, Location, Name};
-    pub use crate::listener::{Admission, Screen, announce_drain, bind, screen_with_cells, serve, serve_with};
-    pub use crate::listener::{is_tls, open_file_limit, public_url, raise_open_file_limit, reload, reserved_files};
-    pub use crate::settings::{HttpSettings, drain_delay_s, network, read_tls, trusted_networks};
-}
+pub use catch_up::after_catching_up;
+pub use cells::{join_cells, open_keys, start_cell};
+pub use forwarding::{Directory, Forwarder, Location, Name};
+pub use listener::{Admission, Screen, announce_drain, bind, is_tls, open_file_limit, public_url, raise_open_file_limit, reload};
+pub use listener::{reserved_files, screen_with_cells, serve, serve_with};
+pub use settings::{HttpSettings, drain_delay_s, network, read_tls, trusted_networks};

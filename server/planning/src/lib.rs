@@ -7,9 +7,5 @@
 mod look_ahead;
 mod workforce;
 
-/// Shared with Tidegate's other crates, and not part of the interface.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::look_ahead::{Sources, forecaster};
-    pub use crate::workforce::Workforce;
-}
+pub use look_ahead::{Sources, forecaster};
+pub use workforce::Workforce;

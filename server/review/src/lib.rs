@@ -8,9 +8,5 @@ mod live_review;
 mod review;
 mod training;
 
-/// Shared with Tidegate's other crates, and not part of the interface.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::review::Review;
-    pub use crate::training::{ExerciseSettings, check as check_exercise};
-}
+pub use review::Review;
+pub use training::{ExerciseSettings, check as check_exercise};

@@ -4,9 +4,9 @@ use crate::live_review::{self, Reviews};
 use crate::training::Trainer;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use tidegate_feature::internal::Job;
+use tidegate_feature::Job;
 use tidegate_model::TenantId;
-use tidegate_services::internal::{Context, Feature};
+use tidegate_services::{Context, Feature};
 use tokio::sync::watch;
 
 /// A node's part.

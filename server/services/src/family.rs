@@ -1,9 +1,9 @@
 //! [`Family`]: the large records that a feature keeps for a tenant, under one kind.
 
-use tidegate_feature::internal::kinds::{self, Kind, Layout};
+use tidegate_feature::kinds;
+use tidegate_feature::kinds::{Kind, Layout};
 use tidegate_model::TenantId;
-use tidegate_router::documents::Documents;
-use tidegate_router::internal::records::WithRecords as _;
+use tidegate_router::documents::{Documents, WithRecords as _};
 
 /// Records that share a kind, by its number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -5,14 +5,14 @@ use crate::outreach::Senders;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tidegate_channels::NameTable;
-use tidegate_feature::internal::{Job, JobMonitor, JobRunner, Leader, RecordStore, RouteGroup};
+use tidegate_feature::{Job, JobMonitor, JobRunner, Leader, RecordStore, RouteGroup};
 use tidegate_history::History;
 use tidegate_http::Problem;
 use tidegate_model::port::{Blobs, BoxFuture};
 use tidegate_model::{ConversationId, CustomerId, TenantId, Timestamp};
+use tidegate_people::Removal;
 use tidegate_router::documents::Documents;
 use tidegate_router::http::Api;
-use tidegate_router::internal::Removal;
 use tidegate_router::node::Cells;
 use tokio::sync::watch;
 
@@ -126,7 +126,7 @@ pub struct Features(Vec<Arc<dyn Feature>>);
 impl Features {
     /// Adds a feature with its routes. Call it before the API's router is made.
     pub fn add<F: Feature>(&mut self, context: &Context, feature: &Arc<F>) {
-        tidegate_router::internal::mount(&context.api, F::routes().bind(feature, &context.leader));
+        tidegate_router::http::mount(&context.api, F::routes().bind(feature, &context.leader));
         self.0.push(Arc::<F>::clone(feature));
     }
 

@@ -4,7 +4,7 @@ use parking_lot::RwLock;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use tidegate_answers::internal::form::{Ending, Forms};
+use tidegate_answers::form::{Ending, Forms};
 use tidegate_model::TenantId;
 use tidegate_router::node::Cells;
 

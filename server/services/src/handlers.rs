@@ -1,7 +1,7 @@
 //! Connects handlers that are written with `tidegate-handler` to routes: their errors, their responses and their schemas.
 
-use tidegate_feature::internal::Reply;
-use tidegate_handler::internal::{Error, ErrorKind, Language, Response, Shape};
+use tidegate_feature::Reply;
+use tidegate_handler::{Error, ErrorKind, Language, Response, Shape};
 use tidegate_http::Problem;
 use tidegate_http::operation::Operation;
 use tidegate_http::schema::any_text;

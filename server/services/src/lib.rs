@@ -15,16 +15,12 @@ mod system;
 mod tenant_store;
 mod upgrade;
 
-/// Shared with Tidegate's other crates, and not part of the interface.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::family::Family;
-    pub use crate::feature::{Context, ErasedRecords, Feature, Features, KeepsTenant};
-    pub use crate::forms::LiveForms;
-    pub use crate::handlers::{describe_handler, problem, reply};
-    pub use crate::outreach::{OUTREACH_TOPIC, OutreachRoute, SEND_WITHIN, Senders, answer_outreach, not_running};
-    pub use crate::replicas::{Deciding, Reading, Replicas, no_leader};
-    pub use crate::suggest::{did_you_mean, unknown};
-    pub use crate::system::{random, random_token, wall_ms};
-    pub use crate::tenant_store::{Stores, TenantStore};
-}
+pub use family::Family;
+pub use feature::{Context, ErasedRecords, Feature, Features, KeepsTenant};
+pub use forms::LiveForms;
+pub use handlers::{describe_handler, problem, reply};
+pub use outreach::{OUTREACH_TOPIC, OutreachRoute, SEND_WITHIN, Senders, answer_outreach, not_running};
+pub use replicas::{Deciding, Reading, Replicas, no_leader};
+pub use suggest::{did_you_mean, unknown};
+pub use system::{random, random_token, wall_ms};
+pub use tenant_store::{Stores, TenantStore};

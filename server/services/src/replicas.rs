@@ -3,10 +3,10 @@
 use crate::feature::{Context, KeepsTenant};
 use parking_lot::Mutex;
 use std::sync::Arc;
-use tidegate_handler::internal::{Error, Result, text};
+use tidegate_handler::{Error, Result, text};
 use tidegate_model::TenantId;
-use tidegate_router::cluster::Cluster;
-use tidegate_router::internal::records::{RecordError, RecordStore, Step};
+use tidegate_router::cluster::{Cluster, RecordError, RecordStore};
+use tidegate_store::records::Step;
 use tokio::runtime::Handle;
 
 /// The nodes that keep the records. Every method may block.

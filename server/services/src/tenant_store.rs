@@ -8,10 +8,11 @@ use crate::replicas::{Replicas, no_leader, not_confirmed};
 use parking_lot::Mutex;
 use std::io;
 use std::sync::Arc;
-use tidegate_feature::internal::{deflate, inflate};
-use tidegate_handler::internal::{Action, Change, Error, ErrorKind, Record, Result, Store, text};
+use tidegate_feature::{deflate, inflate};
+use tidegate_handler::{Action, Change, Error, ErrorKind, Record, Result, Store, text};
 use tidegate_model::TenantId;
-use tidegate_router::internal::records::{RecordDb, RecordStore, Row, Step};
+use tidegate_router::cluster::RecordStore;
+use tidegate_store::records::{RecordDb, Row, Step};
 
 /// What a record counts for at least.
 const RECORD_BYTES_MIN: u64 = 4 << 10;

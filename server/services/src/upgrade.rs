@@ -10,11 +10,11 @@ use crate::family::Family;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::io;
-use tidegate_feature::internal::inflate;
+use tidegate_feature::inflate;
 use tidegate_model::TenantId;
-use tidegate_router::internal::document_name;
-use tidegate_router::internal::records::{RecordDb, Row, record_of};
+use tidegate_router::documents::{document_name, record_of};
 use tidegate_router::replicated::{Name, Object};
+use tidegate_store::records::{RecordDb, Row};
 
 /// Bytes in pieces.
 #[derive(Deserialize)]
@@ -102,7 +102,7 @@ impl Paged {
 mod tests {
     use super::*;
     use serde_json::json;
-    use tidegate_feature::internal::{deflate, kinds};
+    use tidegate_feature::{deflate, kinds};
     use tidegate_router::replicated::Version;
 
     const TENANT: TenantId = TenantId(7);

@@ -4,7 +4,7 @@ use super::outcomes::learnt;
 use crate::backup::{copy_log, standing};
 use crate::data_dir;
 use std::path::Path;
-use tidegate_ai_agents::internal::Evidence;
+use tidegate_ai_agents::Evidence;
 use tidegate_model::{CellId, TenantId};
 
 /// How names of copies begin.

@@ -3,9 +3,9 @@
 pub(crate) mod evidence;
 pub mod outcomes;
 
-pub use tidegate_ai_agents::internal::read_faq;
+pub use tidegate_ai_agents::read_faq;
 
 /// The file that says how far AI agents are trusted.
 pub mod trust {
-    pub use tidegate_ai_agents::internal::{AiMode, TrustFile, by_symbol, named, names};
+    pub use tidegate_ai_agents::{AiMode, TrustFile, by_symbol, named, names};
 }

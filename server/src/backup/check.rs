@@ -134,7 +134,7 @@ fn snapshot_end(dir: &Path) -> anyhow::Result<(Seq, Timestamp)> {
     }
     let store = SnapshotStore::new(RealDisk::beside(dir)?);
     let end = |id: tidegate_journal::SnapshotId| {
-        let (_, at) = tidegate_router::internal::restore::snapshot_time(store.read(&id).ok()?.next_block().ok()??).ok()?;
+        let (_, at) = tidegate_router::cell::snapshot_time(store.read(&id).ok()?.next_block().ok()??).ok()?;
         Some((Seq(id.sequence), at))
     };
     Ok(store.list().context("snapshots")?.into_iter().filter_map(end).max().unwrap_or_default())

@@ -16,7 +16,7 @@ use tidegate_history::DIRECTORY as HISTORY;
 use tidegate_journal::{RealDisk, SnapshotStore, Standing};
 use tidegate_model::CellId;
 use tidegate_router::documents::DIRECTORY as DOCUMENTS;
-use tidegate_router::internal::records::{RECORD_FILE, RECORD_LOG, copy_record_file, copy_selected};
+use tidegate_store::records::{RECORD_FILE, RECORD_LOG, copy_record_file, copy_selected};
 
 /// What says how far something else was read: it must never be ahead of that.
 const CURSORS: [&str; 2] = ["webhooks", "accounts"];

@@ -13,12 +13,12 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
-use tidegate_feature::internal::kinds;
-use tidegate_history::internal::{has_live_writer, note_restore, note_start};
-use tidegate_model::internal::ShardId;
-use tidegate_model::{CellId, Seq, TenantId, Timestamp};
+use tidegate_feature::kinds;
+use tidegate_history::{has_live_writer, note_restore, note_start};
+use tidegate_model::{CellId, Seq, ShardId, TenantId, Timestamp};
+use tidegate_router::actors::EventJump;
+use tidegate_router::cell::Restore;
 use tidegate_router::documents::{Document, DocumentError, Documents};
-use tidegate_router::internal::restore::{EventJump, Restore};
 use tidegate_router::node::NodeConfig;
 
 /// Stands in a restored data directory until its first start.

@@ -15,8 +15,7 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 use tidegate_journal::{RealDisk, SnapshotStore};
 use tidegate_model::NodeId;
-use tidegate_router::cell::SNAPSHOT_NAME;
-use tidegate_router::internal::restore::set_author;
+use tidegate_router::cell::{SNAPSHOT_NAME, set_author};
 
 const INDEX: &str = "installation.json";
 
@@ -172,5 +171,5 @@ pub fn give_to_node(dir: &Path, owner: NodeId, heir: NodeId, entropy: u64) -> an
         }
     }
     let disk = RealDisk::open(&log).with_context(|| format!("{} cannot be used", log.display()))?;
-    tidegate_replica::internal::refound_as(disk, Some(heir), 0, entropy).map(drop).context("the cluster cannot be re-created")
+    tidegate_replica::refound_as(disk, Some(heir), 0, entropy).map(drop).context("the cluster cannot be re-created")
 }

@@ -13,8 +13,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use tidegate_journal::RealDisk;
 use tidegate_model::{CellId, TenantId};
-use tidegate_router::internal::backups::KeyFiles;
-use tidegate_router::keys::{KeysError, Listing};
+use tidegate_router::keys::{KeyFiles, KeysError, Listing};
 
 /// In a copy of a cluster's keys: an ordinary copy of the keys of the standalone node that it grew from.
 const BEFORE_GROWTH: &str = "before-growth";

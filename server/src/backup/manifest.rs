@@ -84,7 +84,7 @@ pub struct Stored {
 impl Manifest {
     /// A manifest of this release that names no file yet.
     pub fn new(holds: Holds, began_ms: u64) -> Self {
-        let build = tidegate_router::internal::commit().map(|commit| format!("+{commit}")).unwrap_or_default();
+        let build = tidegate_node::commit().map(|commit| format!("+{commit}")).unwrap_or_default();
         let release = format!("{}{build}", env!("CARGO_PKG_VERSION"));
         let (links, files) = (Vec::new(), Vec::new());
         Self { format: FORMAT, release, began_ms, holds, node: None, entries: None, links, files }

@@ -22,12 +22,14 @@ mod staging;
 mod taken;
 
 pub use copy::{copy, copy_log, needed, standing};
-pub use keys::{check_keys, check_replaceable};
+pub use installation::{Installation, ShardPart, give_to_node, receive_part};
+pub use keys::{check_keys, check_replaceable, keep_departed_keys, keep_keys_from_before_growth, keys_from_before_growth};
 pub use manifest::{Holds, Manifest};
 pub(crate) use online::{Online, PartRequest};
 pub use place::{Place, free, is_empty};
-pub use rebuild::rebuild;
-pub use restore::{Part, refuse_unfinished, restore};
+pub use rebuild::{rebuild, rebuild_with_removals};
+pub use removals::{LaterRemovals, removals_in};
+pub use restore::{Part, refuse_unfinished, restore, restore_with_removals};
 
 use crate::data_dir::{self, inventory};
 use std::path::{Path, PathBuf};
@@ -66,6 +68,11 @@ fn is_passing(name: &str) -> bool {
 /// Whether a name is of a log's own file.
 fn is_log(name: &str) -> bool {
     name == "watermark" || name.starts_with("wal-") || name.starts_with("snap-")
+}
+
+/// Where a backup goes, if its data directory is not known.
+pub fn backup_place(to: &Path, may_hold: bool) -> anyhow::Result<Place> {
+    crate::backup::Place::anywhere(to, may_hold)
 }
 
 #[cfg(test)]

@@ -14,15 +14,14 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_feature::internal::{Job, JobRunner, blocking};
+use tidegate_feature::{Job, JobRunner, blocking};
 use tidegate_history::Database;
 use tidegate_http::Problem;
-use tidegate_model::internal::ShardId;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::ServiceId;
-use tidegate_model::{Millis, NodeId};
-use tidegate_router::internal::backups::{BackupContent, BackupPart, BackupPartStatus, Backups, BegunBackup, attach};
-use tidegate_services::internal::Context;
+use tidegate_model::{Millis, NodeId, ShardId};
+use tidegate_router::http::backups::{BackupContent, BackupPart, BackupPartStatus, Backups, BegunBackup, attach};
+use tidegate_services::Context;
 
 /// How long a node may take to begin, before the next one is asked, and to give any other answer.
 const BEGIN_PATIENCE: Millis = Millis(3_000);

@@ -6,7 +6,7 @@ use anyhow::{Context, ensure};
 use std::path::{Path, PathBuf};
 use tidegate_journal::RealDisk;
 use tidegate_router::documents;
-use tidegate_router::internal::records::RECORD_LOG;
+use tidegate_store::records::RECORD_LOG;
 
 /// Makes a stopped node the only voter of its cluster. `entropy` tells the new cluster from the former one.
 pub fn rebuild(dir: &Path, entropy: u64) -> anyhow::Result<()> {

@@ -7,12 +7,11 @@ use super::DATA;
 use anyhow::{Context, anyhow};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use tidegate_campaigns::internal::HEAD_RECORD;
-use tidegate_feature::internal::{Job, JobRunner, kinds};
-use tidegate_router::documents::{DIRECTORY, Documents};
-use tidegate_router::http::Api;
-use tidegate_router::internal::records::{RECORD_FILE, Selection, WithRecords as _};
-use tidegate_router::internal::repeat_removals;
+use tidegate_campaigns::HEAD_RECORD;
+use tidegate_feature::{Job, JobRunner, kinds};
+use tidegate_router::documents::{DIRECTORY, Documents, WithRecords as _};
+use tidegate_router::http::{Api, repeat_removals};
+use tidegate_store::records::{RECORD_FILE, Selection};
 use tokio::sync::watch;
 
 /// Their file in a copy of the keys.

@@ -14,7 +14,7 @@ use std::io::{self, Read};
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use tidegate_journal::RealDisk;
-use tidegate_replica::internal::refound_as;
+use tidegate_replica::refound_as;
 
 /// Stands in a data directory for as long as a restore has not ended.
 pub(super) const UNFINISHED: &str = "restore-unfinished";

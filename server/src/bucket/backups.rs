@@ -13,7 +13,7 @@ use std::io::Write;
 use std::os::unix::fs::{FileExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
-use tidegate_router::internal::Bucket;
+use tidegate_store::blobs::store::Bucket;
 
 /// In the order of their upload.
 const MANIFEST: [&str; 2] = ["manifest.b3", "manifest.json"];

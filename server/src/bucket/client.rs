@@ -15,7 +15,7 @@ use object_store::{ClientOptions, ObjectStoreExt, RetryConfig, StaticCredentialP
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_router::internal::Bucket;
+use tidegate_store::blobs::store::Bucket;
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::{Semaphore, SemaphorePermit};
 

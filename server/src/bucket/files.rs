@@ -8,14 +8,14 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
-use tidegate_feature::internal::{Job, JobRunner, blocking};
+use tidegate_feature::{Job, JobRunner, blocking};
 use tidegate_model::{Millis, TenantId};
 use tidegate_router::blobs::{Files, Store, Tree};
 use tidegate_router::documents::Documents;
-use tidegate_router::internal::{
+use tidegate_router::node::Cells;
+use tidegate_store::blobs::store::{
     Tenancy, attach_bucket, blobs_to_offload, bucket_backlog, delete_object, objects_to_delete, offload_blob,
 };
-use tidegate_router::node::Cells;
 use tokio::task::spawn_blocking;
 
 const ROUND: Duration = Duration::from_secs(1);

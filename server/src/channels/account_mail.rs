@@ -3,9 +3,9 @@
 use super::{Channels, Configured};
 use futures_util::future::BoxFuture;
 use std::sync::{Arc, Weak};
-use tidegate_email::internal::AccountMail;
+use tidegate_email::AccountMail;
 use tidegate_email::settings::Settings;
-use tidegate_router::internal::{Mail, Mailbox, Mailer};
+use tidegate_people::{Mail, Mailbox, Mailer};
 
 /// The node's mailboxes, as the API sees them.
 pub(crate) struct Mailboxes {

@@ -7,7 +7,7 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::channel::{Channel, Check, Host, Started};
-use tidegate_channels::internal::DeskService;
+use tidegate_channels::desk::DeskService;
 use tidegate_channels::provider::Account;
 use tidegate_channels::{Config, DeskLimits};
 use tidegate_model::policy::Delivery;

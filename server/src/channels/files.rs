@@ -4,7 +4,7 @@ use super::sockets::Sockets;
 use std::convert::Infallible;
 use std::sync::Arc;
 use tidegate_channels::channel::{Channel, Check, Host, Started};
-use tidegate_channels::internal::FileService;
+use tidegate_channels::files::FileService;
 use tidegate_channels::provider::Account;
 use tidegate_model::policy::Delivery;
 

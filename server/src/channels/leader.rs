@@ -31,19 +31,17 @@ use std::path::Path;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_channels::channel::{Channel, Host, Running, RunsOn, Terms};
-use tidegate_channels::internal::{ProviderConfig, answer_file_link, is_file_link};
-use tidegate_channels::kit;
 use tidegate_channels::provider::{Account, BUSY_PAUSE};
-use tidegate_email::Email;
-use tidegate_email::internal::send_account_mail;
-use tidegate_feature::internal::{Job, JobMonitor, JobRunner, Leader};
+use tidegate_channels::{ProviderConfig, answer_file_link, is_file_link, kit};
+use tidegate_email::{Email, send_account_mail};
+use tidegate_feature::{Job, JobMonitor, JobRunner, Leader};
 use tidegate_model::port::{BoxFuture, Delivery, Notes, Promise, PushAnswer, PushChannel, Undelivered};
 use tidegate_model::{AccountId, TenantId, policy};
 use tidegate_router::actors::OutboxKey;
 use tidegate_router::cluster::{Cluster, Passed};
 use tidegate_router::node::{AccountStatus, Cells, NodeHandle};
 use tidegate_router::notes::NoteFiles;
-use tidegate_services::internal::{OUTREACH_TOPIC, Senders, answer_outreach};
+use tidegate_services::{OUTREACH_TOPIC, Senders, answer_outreach};
 use tokio::time::{Instant, sleep, timeout_at};
 use tower::Service;
 
@@ -397,7 +395,7 @@ impl Cell {
             (status.is_failing, status.last_error) = (found.health.is_failing, found.health.last_error);
             (status.inbound, status.replies, status.fetch_age_s) = (found.inbound, found.replies, found.fetch_age_s);
             status.peers = found.peers;
-            if one.config.downcast_ref().is_some_and(tidegate_voice::internal::stores_audio)
+            if one.config.downcast_ref().is_some_and(tidegate_voice::Config::stores_audio)
                 && let Some((warning, at_s)) = self.shared.file_room.warning(account.tenant)
             {
                 // Neither may hide the other.

@@ -26,8 +26,7 @@ use serde_json::Value;
 use std::any::Any;
 use std::path::Path;
 use std::sync::Arc;
-use tidegate_channels::channel::{Channel, Check, Host, RunsOn, Started, Terms, TestStep};
-use tidegate_channels::internal::{self, Confinement};
+use tidegate_channels::channel::{Channel, Check, Confinement, Host, RunsOn, Started, Terms, TestStep};
 use tidegate_channels::provider::Account;
 use tidegate_core::policy::WholePolicy;
 use tidegate_model::limits::NAME_BYTES_MAX;
@@ -166,7 +165,7 @@ impl Accounts {
             AccountProfile { weight: *weight, queue: queue.clone().unwrap_or_default(), ..AccountProfile::new(name, delivery) };
         let mut check = Check::new(account.clone(), profile, base, policy.map(WholePolicy::view));
         if let Some(confinement) = confinement {
-            internal::confine(&mut check, confinement);
+            check.confine(confinement);
         }
         let (public_key, public_id) = table.settings[PUBLIC_ID].as_str().map_or(("name", name.as_str()), |id| (PUBLIC_ID, id));
         let clashes = |one: &Configured| one.public_id() == public_id || (one.account.tenant, &one.account.name) == (tenant, name);
@@ -203,7 +202,7 @@ impl Accounts {
             if delivery == Delivery::View { "inbox or line name" } else { "account name" },
             &public_id.to_lowercase(),
         );
-        let (settings, claims) = (Arc::new(table.settings.clone()), internal::uses(&check).claims.clone().into());
+        let (settings, claims) = (Arc::new(table.settings.clone()), check.uses().claims.clone().into());
         let (is_confined, profile) = (confinement.is_some(), Arc::new(check.profile.clone()));
         self.0.push(Configured { section: kind.section(), delivery, account, profile, config, is_confined, settings, claims });
         check

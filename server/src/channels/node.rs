@@ -2,12 +2,12 @@
 
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock, Weak};
-use tidegate_channels::internal::{CampaignRecords, Node, OtherShards};
+use tidegate_channels::{CampaignRecords, Node, OtherShards};
 use tidegate_core::Tenant;
-use tidegate_core::internal::{other_callback, ringing};
+use tidegate_core::tenant::ringing;
 use tidegate_model::call::CallView;
+use tidegate_model::campaign::Ringing;
 use tidegate_model::input::ContactRequest;
-use tidegate_model::internal::campaign::Ringing;
 use tidegate_model::policy::{AI_SKILL, Queue};
 use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::wire::{Refused, Request, Service, ServiceId};
@@ -116,11 +116,11 @@ impl Node for ThisNode {
     }
 
     fn waiting_callbacks(&self, tenant: TenantId) -> BoxFuture<Result<Vec<CallView>, PortError>> {
-        Box::pin(self.cells.of(tenant).query(tenant, tidegate_core::internal::waiting_callbacks))
+        Box::pin(self.cells.of(tenant).query(tenant, tidegate_core::Tenant::waiting_callbacks))
     }
 
     fn other_callback(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Result<Option<CallView>, PortError>> {
-        Box::pin(self.cells.of(tenant).query(tenant, move |machine| other_callback(machine, conversation)))
+        Box::pin(self.cells.of(tenant).query(tenant, move |machine| machine.other_callback(conversation)))
     }
 
     fn queue_name(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Option<String>> {
@@ -144,7 +144,7 @@ impl Node for ThisNode {
     }
 
     fn on_sent(&self, sent: Box<dyn Fn(TenantId, SeatId, ClaimId, u32) -> BoxFuture<()> + Send + Sync>) {
-        tidegate_router::internal::report_sent_to(&self.cells, sent);
+        tidegate_router::node::report_sent_to(&self.cells, sent);
     }
 
     fn knows(&self, tenant: TenantId, request: ContactRequest) -> BoxFuture<bool> {

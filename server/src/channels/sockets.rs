@@ -8,9 +8,11 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, OnceLock};
 use tidegate_channels::channel::{Channel, Running};
 use tidegate_channels::config::ConfigError;
-use tidegate_channels::internal::{self, DeskService, FileService, InboxCopy, Inboxes, Placement, Shared, WebService};
+use tidegate_channels::desk::DeskService;
+use tidegate_channels::files::FileService;
 use tidegate_channels::provider::Account;
-use tidegate_channels::{Config, Handle, NameTable, TokenAuthority};
+use tidegate_channels::web::WebService;
+use tidegate_channels::{Config, Handle, InboxCopy, Inboxes, NameTable, Placement, Shared, TokenAuthority};
 use tidegate_model::port::{Ingress, SeatPort};
 use tidegate_model::{AccountId, TenantId};
 
@@ -105,12 +107,20 @@ impl Sockets {
         let web = self.web.get_or_init(|| WebService::new(self.shared.clone()));
         let desk = self.desk.get_or_init(|| DeskService::new(self.shared.clone()));
         let files = self.files.get_or_init(|| FileService::new(self.shared.clone()));
-        (web.routes().merge(desk.routes()), internal::handle(self.shared.clone(), web.clone(), desk.clone(), files.clone()))
+        (
+            web.routes().merge(desk.routes()),
+            tidegate_channels::service::handle(self.shared.clone(), web.clone(), desk.clone(), files.clone()),
+        )
     }
 
     /// None until all three have started.
     pub(crate) fn handle(&self) -> Option<Handle> {
-        Some(internal::handle(self.shared.clone(), self.web.get()?.clone(), self.desk.get()?.clone(), self.files.get()?.clone()))
+        Some(tidegate_channels::service::handle(
+            self.shared.clone(),
+            self.web.get()?.clone(),
+            self.desk.get()?.clone(),
+            self.files.get()?.clone(),
+        ))
     }
 }
 

@@ -22,12 +22,10 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_http::Problem;
-use tidegate_model::NodeId;
-use tidegate_model::internal::ShardId;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, WireError};
-use tidegate_wire::NodeWire;
-use tidegate_wire::internal::{publish_notice, read_notice};
+use tidegate_model::{NodeId, ShardId};
+use tidegate_wire::{NodeWire, publish_notice, read_notice};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -305,7 +303,7 @@ impl Secrets {
         let heard = self.ask().await;
         let reported = std::mem::replace(&mut self.state.write().too_old, heard.too_old.clone());
         for node in heard.too_old.iter().filter(|node| !reported.contains(node)) {
-            tracing::error!("{}", tidegate_router::internal::too_old(node));
+            tracing::error!("{}", tidegate_router::cluster::too_old(node));
         }
         let _changing = self.changing.lock().await;
         if *self.must_restart.borrow() {

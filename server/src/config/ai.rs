@@ -7,26 +7,23 @@ use super::file::{Ai, AiEmbeddings, AiVision, SecondModel, Tenant};
 use super::layers::Path as Field;
 use super::model::{read_endpoint, read_model};
 use super::tenant_limits::{report, table_check};
+use crate::config::Checked;
 use crate::suggest::unknown;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Duration;
 use tidegate_ai::gate::GateLimits;
-use tidegate_ai::internal::Embedder;
-use tidegate_ai::{AiAgent, Modes};
-use tidegate_ai_agents::internal::TrustFile;
-use tidegate_ai_agents::internal::{AiConfig, read_faq_from};
-use tidegate_ai_agents::internal::{EmbeddingsConfig, ModelConfig};
+use tidegate_ai::{AiAgent, Embedder, Modes};
+use tidegate_ai_agents::{AiConfig, EmbeddingsConfig, ModelConfig, Setup, TrustFile, read_faq_from};
+use tidegate_answers::Thresholds;
 use tidegate_answers::dialogue::{Mode, Patience};
 use tidegate_answers::faq::Faq;
-use tidegate_answers::internal::Thresholds;
 use tidegate_channels::channel::{Check, Contents};
 use tidegate_channels::provider::Account;
 use tidegate_core::policy::WholePolicy;
-use tidegate_model::internal::pool;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::policy::{AI_SKILL, AccountProfile, AgentProfile, Delivery, PolicyView, Requirement};
-use tidegate_model::{AccountId, Level, Millis, QueueName, SeatId, TenantId};
+use tidegate_model::{AccountId, Level, Millis, QueueName, SeatId, TenantId, pool};
 
 /// Contacts that one seat may have at once: the core's own limit.
 const SLOTS_MAX: u16 = 64;
@@ -296,4 +293,11 @@ pub(crate) fn hand_over_problems(ai: &Ai, policy: PolicyView<'_>) -> Vec<(String
     let specialists = ai.queues.iter().map(|(about, queue)| (format!("queues.{about}"), queue));
     let all = specialists.chain([("people".to_owned(), &ai.people)]);
     all.filter_map(|(key, name)| Some((key, problem(name)?))).collect()
+}
+
+/// Gives a replay the forms and tools that a configuration has for its AI agent's tenant.
+pub fn with_actions_of(setup: Setup, checked: &Checked) -> Setup {
+    let Some(tenant) = setup.tenant() else { return setup };
+    let tools: Vec<_> = checked.tools.iter().filter(|(owner, _)| *owner == tenant).map(|(_, tool)| tool.clone()).collect();
+    setup.with_actions(checked.forms.get(&tenant).cloned().unwrap_or_default(), &tools)
 }

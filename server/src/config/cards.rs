@@ -5,7 +5,7 @@ use super::file::Tenant;
 use super::layers::Path as Field;
 use super::tenant_limits::{report, table_check};
 use std::path::Path;
-use tidegate_ai_agents::internal::CardRule;
+use tidegate_ai_agents::CardRule;
 use tidegate_core::policy::WholePolicy;
 use tidegate_router::node::TenantConfig;
 

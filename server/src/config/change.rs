@@ -58,7 +58,7 @@ pub fn change(old: &Checked, new: &Checked) -> Result<Change, Vec<String>> {
     differs("[http]", super::http::fixed(&old.http) != super::http::fixed(&new.http));
     let control = |all: &AdmissionConfig| (all.enabled, all.runtime_delay, all.input_delay, all.min_per_second);
     differs("[admission]", control(&old.admission) != control(&new.admission));
-    differs("[history]", !tidegate_history::internal::is_same_database(&old.history, &new.history));
+    differs("[history]", !tidegate_history::is_same_database(&old.history, &new.history));
     differs("[resources.sip] or [resources.smtp]", old.bounds.listeners != new.bounds.listeners);
     differs("[events]", old.events != new.events);
     differs("[webhooks]", old.webhooks != new.webhooks);

@@ -15,19 +15,19 @@ use anyhow::anyhow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
-use tidegate_ai_agents::internal::AiConfig;
-use tidegate_answers::internal::form::Forms;
+use tidegate_ai::Library;
+use tidegate_ai_agents::AiConfig;
+use tidegate_answers::form::Forms;
 use tidegate_answers::review::Reviewer;
 use tidegate_channels::channel::Check;
 use tidegate_core::policy::WholePolicy;
-use tidegate_model::internal::ShardId;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::policy::{AgentProfile, PolicyView, Requirement};
-use tidegate_model::{CellId, Level, Millis, SeatId, TenantId};
+use tidegate_model::{CellId, Level, Millis, SeatId, ShardId, TenantId};
 use tidegate_router::auth::{self, AdminGrant, Admins};
 use tidegate_router::blobs::BlobLimits;
 use tidegate_router::cell::Retain;
-use tidegate_router::internal::declared::Item;
+use tidegate_router::http::workplace::declared::Item;
 use tidegate_router::node::{PolicyText, TenantConfig};
 use tidegate_router::traces::TracesConfig;
 use tracing_subscriber::EnvFilter;
@@ -98,13 +98,13 @@ pub struct Checked {
     /// Rules by which conversations are reviewed while they run, by tenant.
     pub reviews: BTreeMap<TenantId, String>,
     /// Documents that AI agents answer from, by tenant.
-    pub(crate) knowledge: BTreeMap<TenantId, Vec<std::sync::Arc<tidegate_answers::internal::Document>>>,
+    pub(crate) knowledge: BTreeMap<TenantId, Vec<std::sync::Arc<tidegate_answers::Document>>>,
     /// Guided forms, by tenant.
     pub(crate) forms: BTreeMap<TenantId, Forms>,
     /// What resources from the API may reach and share.
     pub(crate) bounds: super::Bounds,
     /// The tools that it declares.
-    pub(crate) tools: tidegate_tools::internal::FileTools,
+    pub(crate) tools: tidegate_tools::FileTools,
     /// The tenants as the file has them.
     pub(crate) tables: Vec<Tenant>,
     /// The items that it declares for each tenant.
@@ -117,6 +117,16 @@ impl Checked {
     /// The tenants that share the disk, because `files.tenant_mib` is not set.
     pub(crate) fn tenants_without_file_quota(&self) -> BTreeSet<TenantId> {
         self.tenants.iter().map(|tenant| tenant.id).filter(|_| !self.has_file_quota).collect()
+    }
+
+    /// The documents that a configuration gives a tenant.
+    pub fn library(&self, tenant: TenantId) -> Library {
+        self.knowledge.get(&tenant).map(|documents| tidegate_ai::Library::new(documents)).unwrap_or_default()
+    }
+
+    /// The shard of a cluster's data node.
+    pub fn shard(&self) -> Option<ShardId> {
+        self.cluster.as_ref()?.shard
     }
 }
 

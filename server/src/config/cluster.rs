@@ -14,8 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tidegate_core::SEM_VERSION;
-use tidegate_model::internal::ShardId;
-use tidegate_model::{CellId, NodeId, TenantId};
+use tidegate_model::{CellId, NodeId, ShardId, TenantId};
 use tidegate_router::cell::OLDEST_SERVED_VERSION;
 use tidegate_router::cluster::CELLS_MAX;
 use tidegate_wire::{Identity, KeyId};
@@ -69,6 +68,11 @@ impl Membership {
     /// This node's name.
     pub(crate) fn name(&self) -> &str {
         self.layout.node(self.me).map_or("", |node| &node.name)
+    }
+
+    /// Every listed node with its name and its shard, which an edge lacks.
+    pub fn listed_nodes(&self) -> Vec<(String, NodeId, Option<u32>)> {
+        self.layout.nodes.iter().map(|node| (node.name.clone(), node.id, node.shard.map(|shard| shard.0))).collect()
     }
 }
 

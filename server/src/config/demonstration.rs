@@ -5,7 +5,7 @@ use super::{EXAMPLE, EXAMPLE_POLICY};
 use crate::channels::web::Web;
 use anyhow::Context;
 use std::path::Path;
-use tidegate_ai_agents::internal::read_faq;
+use tidegate_ai_agents::read_faq;
 
 /// Files of the plain one, the configuration first.
 const SERVE: &[(&str, &str)] = &[("tidegate.toml", EXAMPLE), ("policy.toml", EXAMPLE_POLICY)];

@@ -8,8 +8,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tidegate_ai_agents::internal::read_document;
-use tidegate_answers::internal::Document;
+use tidegate_ai_agents::read_document;
+use tidegate_answers::Document;
 use tidegate_channels::channel::Check;
 use tidegate_model::limits::NAME_BYTES_MAX;
 

@@ -519,10 +519,10 @@ pub struct Tenant {
     pub(crate) account: Vec<AccountRouting>,
     /// Exercises of trainee mode, beside the built-in ones.
     #[serde(default)]
-    pub(crate) exercise: Vec<tidegate_review::internal::ExerciseSettings>,
+    pub(crate) exercise: Vec<tidegate_review::ExerciseSettings>,
     /// Calls to its own systems, for agents and AI agents.
     #[serde(default)]
-    pub(crate) tool: Vec<tidegate_tools::internal::ToolSettings>,
+    pub(crate) tool: Vec<tidegate_tools::ToolSettings>,
     /// Documents that its AI agents answer from and its agents search.
     #[serde(default)]
     pub(crate) document: Vec<super::document::DocumentSettings>,
@@ -531,7 +531,7 @@ pub struct Tenant {
     pub(crate) form: Vec<super::forms::FormSettings>,
     /// Rules for the cards that its desks suggest.
     #[serde(default)]
-    pub(crate) card: Vec<tidegate_ai_agents::internal::CardSettings>,
+    pub(crate) card: Vec<tidegate_ai_agents::CardSettings>,
     /// Canned replies.
     #[serde(default)]
     pub(crate) canned_reply: Vec<CannedReply>,

@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tidegate_answers::internal::form::{Form, Forms};
+use tidegate_answers::form::{Form, Forms};
 use tidegate_channels::channel::Check;
 use tidegate_core::policy::WholePolicy;
 use tidegate_model::limits::NAME_BYTES_MAX;

@@ -7,8 +7,7 @@ use super::tenant_limits::{check_retention, report, table_check};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
-use tidegate_history::internal::{follow_password_file, password_in};
-use tidegate_history::{Database, Settings};
+use tidegate_history::{Database, Settings, follow_password_file, password_in};
 use tidegate_model::TenantId;
 
 /// Where reports, search and old transcripts are kept.

@@ -3,7 +3,7 @@
 use super::check::Faults;
 use super::layers::Path as Field;
 use std::path::{Path, PathBuf};
-use tidegate_listener::internal::{HttpSettings, drain_delay_s, network, read_tls};
+use tidegate_listener::{HttpSettings, drain_delay_s, network, read_tls};
 
 /// The part that a reload cannot change.
 pub(super) fn fixed(http: &HttpSettings) -> HttpSettings {

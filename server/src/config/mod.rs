@@ -37,10 +37,12 @@ mod warnings;
 mod web;
 
 pub use admission::AdmissionSettings;
+pub use ai::{embedder, with_actions_of};
 pub(crate) use change::{Change, change};
 pub use check::{Checked, address, read_for, read_text, read_with};
 pub use cluster::Membership;
 pub use demonstration::demonstration;
+pub use encoding::read_utf8;
 pub use explain::{Origin, explain};
 pub use history::HistorySettings;
 pub(crate) use http::sub_path;
@@ -52,7 +54,7 @@ pub use sign_in::SignInSettings;
 pub(crate) use storage::Storage;
 pub use tenant_limits::RetentionSettings;
 pub(crate) use tenant_limits::{Quotas, ReviewSettings, check_quotas, check_retention, check_review};
-pub use tidegate_listener::internal::HttpSettings;
+pub use tidegate_listener::HttpSettings;
 
 /// A commented example, which `config check` accepts beside its policy.
 pub const EXAMPLE: &str = include_str!("../../assets/serve/tidegate.toml");

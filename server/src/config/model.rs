@@ -3,7 +3,7 @@
 use super::file::{AiModel, ModelProvider, SecondModel};
 use serde_json::{Map, Value, json};
 use std::time::Duration;
-use tidegate_ai_agents::internal::{Endpoint, ModelConfig};
+use tidegate_ai_agents::{Endpoint, ModelConfig};
 use tidegate_channels::channel::Check;
 use tidegate_model_client::gate::PerMinute;
 

@@ -55,7 +55,7 @@ pub(super) fn read_bounds(base: &Path, settings: &ResourceSettings, faults: &mut
     };
     let mut listeners = BTreeMap::new();
     if let Some(mut sip) = settings.sip.clone() {
-        tidegate_voice::internal::check_listener(&mut sip, base).into_iter().for_each(|(key, problem)| report("sip", key, problem));
+        tidegate_voice::check_listener(&mut sip, base).into_iter().for_each(|(key, problem)| report("sip", key, problem));
         listeners.insert("sip", json!(sip));
     }
     if let Some(mut smtp) = settings.smtp.clone() {

@@ -6,8 +6,7 @@ use super::layers::Path as Field;
 use crate::channels::Accounts;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use tidegate_model::internal::ShardId;
-use tidegate_model::{NodeId, TenantId};
+use tidegate_model::{NodeId, ShardId, TenantId};
 use tidegate_router::cluster::CELLS_MAX;
 use tidegate_wire::KeyId;
 

@@ -11,7 +11,7 @@ use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::policy::{AccountProfile, Delivery};
 use tidegate_model::{AccountId, Millis, SeatId};
 use tidegate_router::http::UNITS_MAX;
-use tidegate_router::internal::declared::Item;
+use tidegate_router::http::workplace::declared::Item;
 
 const ANSWERABLE_MAX_S: u32 = 30 * 86_400;
 
@@ -99,7 +99,7 @@ pub(super) fn read_items(tenant: &Tenant, at: &Field, faults: &mut Faults<'_>) -
     let mut unplayable = BTreeMap::new();
     for (index, table) in tenant.exercise.iter().enumerate() {
         let (item, exercise) = (Item::Exercise(table.id.clone()), table.clone().into_exercise());
-        unplayable.extend(tidegate_review::internal::check_exercise(&exercise).err().map(|problem| (item.clone(), problem)));
+        unplayable.extend(tidegate_review::check_exercise(&exercise).err().map(|problem| (item.clone(), problem)));
         given.push((item, json!(exercise), at.then("exercise").at(index), format!("exercise \"{}\"", table.id)));
     }
     let mut items = BTreeMap::new();

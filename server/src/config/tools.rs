@@ -6,7 +6,7 @@ use super::layers::Path as Field;
 use super::tenant_limits::{report, table_check};
 use std::path::Path;
 use tidegate_model::TenantId;
-use tidegate_tools::internal::{FileTools, Tool};
+use tidegate_tools::{FileTools, Tool};
 
 pub(super) fn read_tools(base: &Path, tenants: &[Tenant], faults: &mut Faults<'_>) -> FileTools {
     let mut tools = FileTools::new();

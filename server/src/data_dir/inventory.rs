@@ -15,12 +15,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_feature::internal::kinds::{self, Loss};
-use tidegate_feature::internal::{Job, JobRunner, blocking};
+use tidegate_feature::kinds::Loss;
+use tidegate_feature::{Job, JobRunner, blocking, kinds};
+use tidegate_people::is_file_of_deleted_tenant;
+use tidegate_router::documents::WithRecords as _;
 use tidegate_router::documents::{self, Documents};
-use tidegate_router::internal::is_file_of_deleted_tenant;
-use tidegate_router::internal::records::{RECORD_FILE, WithRecords as _};
 use tidegate_router::{audit, files};
+use tidegate_store::records::RECORD_FILE;
 
 /// The list, in the data directory.
 pub const FILE: &str = "inventory";
@@ -91,7 +92,7 @@ impl Inventory {
         let mut losses = Vec::new();
         let documents = std::cell::LazyCell::new(|| {
             let path = dir.join(documents::DIRECTORY);
-            path.is_dir().then(|| tidegate_router::internal::inspect_documents(&path, crate::system::wall_ms).ok()).flatten()
+            path.is_dir().then(|| tidegate_router::documents::inspect_documents(&path, crate::system::wall_ms).ok()).flatten()
         });
         let was_deleted = |path: &str| {
             let name = path.rsplit('/').next().unwrap_or(path);

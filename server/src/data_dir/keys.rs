@@ -11,7 +11,6 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use tidegate_journal::RealDisk;
 use tidegate_model::CellId;
-use tidegate_router::internal::damaged_key_files;
 use tidegate_router::keys::{Keys, KeysError, Listing};
 
 fn directory(dir: &Path) -> PathBuf {
@@ -20,7 +19,7 @@ fn directory(dir: &Path) -> PathBuf {
 
 fn open_at(place: &Path, is_member: bool) -> anyhow::Result<Result<Keys, KeysError>> {
     let disk = RealDisk::open(place).with_context(|| format!("{} cannot be used", place.display()))?;
-    Ok(tidegate_listener::internal::open_keys(disk, is_member))
+    Ok(tidegate_listener::open_keys(disk, is_member))
 }
 
 /// Opens the keys of a node that starts, and makes them where there are none. One among others has them in common with those.
@@ -58,7 +57,7 @@ pub(crate) fn check(dir: &Path, is_member: bool, accepts_loss: bool) -> anyhow::
     match Listing::read(&disk, &disk, is_member) {
         Err(KeysError::Missing { .. }) if accepts_loss => Ok(Vec::new()),
         Err(error) => Err(explain(dir, error)),
-        Ok(listing) => Ok(damaged_key_files(&listing).iter().map(|(file, _)| damage(&place.join(file))).collect()),
+        Ok(listing) => Ok(listing.damaged_files().iter().map(|(file, _)| damage(&place.join(file))).collect()),
     }
 }
 

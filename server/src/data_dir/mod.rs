@@ -10,6 +10,7 @@ pub mod secret;
 
 use anyhow::Context;
 use std::path::{Path, PathBuf};
+use tidegate_ai_agents::Verdicts;
 use tidegate_model::CellId;
 
 const CELLS: &str = "cells";
@@ -62,6 +63,13 @@ fn further(name: &str) -> Option<CellId> {
 pub(crate) fn free(dir: &Path) -> anyhow::Result<u64> {
     let disk = rustix::fs::statvfs(dir).with_context(|| format!("{} cannot be accessed", dir.display()))?;
     Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
+}
+
+/// Every verdict on an AI draft in the directory of a stopped node, with its draft decrypted.
+pub fn read_verdicts(dir: &Path) -> anyhow::Result<Vec<serde_json::Value>> {
+    use crate::data_dir;
+    let keys = data_dir::all(dir).into_iter().filter_map(|cell| data_dir::keys::beside(&data_dir::of(dir, cell)).transpose());
+    Verdicts::new(dir, keys.collect::<anyhow::Result<_>>()?).read_all()
 }
 
 #[cfg(test)]

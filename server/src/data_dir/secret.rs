@@ -63,8 +63,8 @@ pub(crate) fn users_key(secret: &[u8]) -> [u8; 32] {
 }
 
 /// A code that creates the first administrator once a node runs on this directory, and its expiry. Creates the secret if need be.
-pub(crate) fn invite_first_administrator(dir: &Path) -> anyhow::Result<(String, u64)> {
-    Ok(tidegate_router::internal::first_administrator_code(&users_key(&open(dir)?), wall_ms()))
+pub fn invite_first_administrator(dir: &Path) -> anyhow::Result<(String, u64)> {
+    Ok(tidegate_people::first_administrator_code(&users_key(&open(dir)?), wall_ms()))
 }
 
 /// Identifies a secret without revealing it.

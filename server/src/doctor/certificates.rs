@@ -53,8 +53,7 @@ fn public(topic: &Topic, file: &Path, key: Option<&Path>, name: Option<String>) 
             "make sure that the certificate has the name that clients use",
         ),
     };
-    let (mut roots, algorithms) =
-        (RootCertStore::empty(), tidegate_http::internal::tls_provider().signature_verification_algorithms);
+    let (mut roots, algorithms) = (RootCertStore::empty(), tidegate_http::client::tls_provider().signature_verification_algorithms);
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
     let trusted = match verify_server_cert_signed_by_trust_anchor(&own, &roots, &chain[1..], UnixTime::now(), algorithms.all) {
         Ok(()) => topic.ok("this machine trusts the chain"),

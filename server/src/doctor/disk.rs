@@ -13,7 +13,6 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::{Duration, Instant};
 use tidegate_voice::Voice;
-use tidegate_voice::internal::stores_audio;
 
 /// Levels that are searched for files of another user. Attachments are too many.
 const DEPTH: usize = 4;
@@ -45,7 +44,7 @@ pub(super) fn check(node: &Installation) -> Vec<Finding> {
 /// The room of each tenant that records calls or takes voicemail.
 pub(super) fn recordings(node: &Installation) -> Vec<Finding> {
     let lines = node.accounts.of::<Voice>();
-    let tenants: BTreeSet<_> = lines.iter().filter(|(_, line)| stores_audio(line)).map(|(account, _)| account.tenant).collect();
+    let tenants: BTreeSet<_> = lines.iter().filter(|(_, line)| line.stores_audio()).map(|(account, _)| account.tenant).collect();
     if tenants.is_empty() {
         return Vec::new();
     }

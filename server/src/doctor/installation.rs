@@ -14,12 +14,12 @@ use std::fs::{self, File, TryLockError};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
-use tidegate_ai_agents::internal::AiConfig;
+use tidegate_ai_agents::AiConfig;
 use tidegate_email::Email;
 use tidegate_model::TenantId;
 use tidegate_router::documents;
+use tidegate_router::documents::inspect_documents;
 use tidegate_router::events::EventsConfig;
-use tidegate_router::internal::inspect_documents;
 use tidegate_voice::Voice;
 
 pub(super) struct Installation {
@@ -147,7 +147,7 @@ impl Installation {
 
     /// Whether a line uses this listener. Otherwise a start does not open it.
     pub(super) fn has_line_at(&self, listen: SocketAddr) -> bool {
-        self.accounts.of::<Voice>().iter().any(|(_, line)| tidegate_voice::internal::listener_of(line).listen == listen)
+        self.accounts.of::<Voice>().iter().any(|(_, line)| line.listener().listen == listen)
     }
 
     /// The same for a mailbox.
@@ -156,7 +156,7 @@ impl Installation {
     }
 
     pub(super) fn sip(&self) -> Vec<tidegate_voice::settings::Listener> {
-        let own = self.accounts.of::<Voice>().into_iter().map(|(_, line)| tidegate_voice::internal::listener_of(&line).clone());
+        let own = self.accounts.of::<Voice>().into_iter().map(|(_, line)| line.listener().clone());
         let mut all: Vec<_> = self.shared("sip").into_iter().chain(own).collect();
         all.sort_by_key(|listener| listener.listen);
         all.dedup_by_key(|listener| listener.listen);

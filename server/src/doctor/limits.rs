@@ -92,7 +92,7 @@ fn address_space(node: &Installation) -> Option<Finding> {
     let exceeds = |resource, base: u64| getrlimit(resource).current.is_some_and(|limit| limit < base + tables);
     Some(if exceeds(Resource::As, MAPPED_BASE_BYTES) || exceeds(Resource::Data, WRITABLE_BASE_BYTES) {
         topic.failed("the tables of the file's tenants do not fit", remedy)
-    } else if tidegate_router::internal::can_reserve_conversations(conversations) {
+    } else if tidegate_router::node::can_reserve_conversations(conversations) {
         topic.ok("the tables of the file's tenants can be reserved")
     } else {
         // Snapshots and the history take copies.

@@ -12,8 +12,8 @@ use std::os::fd::OwnedFd;
 use std::sync::Arc;
 use tidegate_model::NodeId;
 use tidegate_router::cluster::PlacementError;
-use tidegate_wire::internal::{Probed, probe};
 use tidegate_wire::parting::{Cause, Parting};
+use tidegate_wire::{Probed, probe};
 
 #[derive(Clone, Copy, PartialEq)]
 enum Transport {

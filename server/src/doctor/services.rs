@@ -4,12 +4,11 @@ use super::finding::{Finding, Topic};
 use super::installation::Installation;
 use super::{clock, tail};
 use crate::system::wall_ms;
-use tidegate_ai_agents::internal::AiConfig;
+use tidegate_ai_agents::AiConfig;
 use tidegate_channels::channel::TestStep;
 use tidegate_email::check;
 use tidegate_email::settings::Settings as Mailbox;
-use tidegate_history::Database;
-use tidegate_history::internal::{Inspection, Tables, inspect};
+use tidegate_history::{Database, Inspection, Tables, inspect};
 use tidegate_model::{Seq, Timestamp};
 
 const ASK_PROVIDER: &str = "compare the address and the login with those from the provider";
@@ -120,11 +119,11 @@ pub(super) async fn trunks(topic: Topic, line: tidegate_voice::Config) -> Vec<Fi
         Some(step) => tested(&topic.part(&name), &step),
         None => topic.part(&name).not_checked("it has no server to test", "call the line to try it"),
     };
-    tidegate_voice::internal::test_trunks(line).await.into_iter().map(finding).collect()
+    tidegate_voice::test_trunks(line).await.into_iter().map(finding).collect()
 }
 
 pub(super) async fn models(topic: Topic, ai: AiConfig) -> Vec<Finding> {
-    tidegate_ai_agents::internal::test_models(&ai).await.iter().map(|step| tested(&topic.part(step.step()), step)).collect()
+    tidegate_ai_agents::test_models(&ai).await.iter().map(|step| tested(&topic.part(step.step()), step)).collect()
 }
 
 fn tested(topic: &Topic, step: &TestStep) -> Finding {

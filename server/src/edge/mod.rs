@@ -24,7 +24,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tidegate_channels::auth::system_clock;
 use tidegate_channels::{Handle, Key, KeyRing, NameTable, TokenAuthority};
-use tidegate_feature::internal::{Job, JobMonitor, JobRunner};
+use tidegate_feature::{Job, JobMonitor, JobRunner};
 use tidegate_model::Millis;
 use tidegate_router::admission::Admission;
 use tidegate_router::gauge::Gauges;
@@ -83,7 +83,7 @@ impl Edge {
         let routed = Routed::start(&shards, None, &admission, checked.files.file_bytes, &gauges);
         let (copies, names) = (Arc::clone(&routed.copies), NameTable::new(Vec::<String>::new()));
         let mut authority = TokenAuthority::new(KeyRing::new(vec![Key::new("k1", membership.secret.clone())])?, system_clock());
-        tidegate_channels::internal::follow_secrets(&mut authority, link.carrier.secrets.signing());
+        authority.follow_secrets(link.carrier.secrets.signing());
         let authority = Arc::new(copies.judge_tokens(authority));
         let sockets = Sockets::new(&Accounts::default(), routed.ports(), authority, Arc::clone(&names), |config| {
             routed.attach(config);
@@ -101,7 +101,7 @@ impl Edge {
         let (checks, is_draining, was_ready, drain_wanted) = Default::default();
         let admins = RwLock::new(admins_table(&checked.tokens)?);
         let own = Arc::new(Own { shards, copies, mirror, admission, gauges, admins, checks, is_draining, was_ready, drain_wanted });
-        let pages = tidegate_console::internal::routes_framed_by(move |inbox| inboxes.origins(inbox));
+        let pages = tidegate_console::routes_framed_by(move |inbox| inboxes.origins(inbox));
         let routes = forwarder.or_any_shard(routes.merge(pages).merge(routes::router(&own, &link)));
         let listen = listen.unwrap_or_else(|| checked.listen.clone());
         let listener = listener::bind(&listen).await.with_context(|| format!("cannot listen on {listen}; is it in use?"))?;
@@ -128,7 +128,7 @@ impl Edge {
 
     /// Fails `/readyz`, and goes on serving for `http.drain_delay_s`.
     pub async fn announce_drain(&self) {
-        tidegate_listener::internal::announce_drain(&self.listening).await;
+        tidegate_listener::announce_drain(&self.listening).await;
     }
 
     /// Resolves when an operator asks for a drain over the API.
@@ -161,7 +161,7 @@ impl Edge {
             done.extend(self.link.reload(membership, &change).await?);
         }
         *self.own.admins.write() = admins;
-        tidegate_channels::internal::set_desk_origins(&self.sockets, &next.desk.origins);
+        self.sockets.set_desk_origins(&next.desk.origins);
         change.nodes.iter().for_each(|membership| self.own.shards.list_again(membership));
         let parts = [
             change.tokens.then(|| "administration tokens".to_owned()),

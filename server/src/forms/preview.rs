@@ -1,9 +1,9 @@
 //! Checks a form that is not saved, and plays a conversation through it. No tool is called and nothing is stored.
 
 use std::collections::BTreeMap;
-use tidegate_answers::internal::form::{Context, Event, Finding, Form, Outcome, Step};
+use tidegate_answers::form::{Context, Event, Finding, Form, Outcome, Step};
 use tidegate_core::policy::WholePolicy;
-use tidegate_router::internal::resources::forms::{
+use tidegate_router::http::workplace::forms::{
     FormEvent, FormFinding, FormOutcome, FormPreview, FormStep, FormToolCall, PreviewRequest,
 };
 

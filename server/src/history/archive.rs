@@ -11,8 +11,7 @@ use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::{ConversationId, TenantId, Timestamp};
 use tidegate_router::blobs::Reference;
-use tidegate_router::internal::{ReadRights, Reader};
-use tidegate_router::node::Archive;
+use tidegate_router::node::{Archive, ReadRights, Reader};
 
 pub(super) struct NodeArchive {
     pub history: History,
@@ -72,7 +71,7 @@ impl Archive for NodeArchive {
 
     fn unknown_uploads(&self, tenant: TenantId) -> Range<u64> {
         let since = self.history.cursors().into_iter().map(|cursor| cursor.map_or(u64::MAX, |cursor| cursor.since.0)).max();
-        let since = since.map(|since| since.max(tidegate_history::internal::others_whole_since(&self.history).0));
+        let since = since.map(|since| since.max(tidegate_history::others_whole_since(&self.history).0));
         let longest =
             |kept: &tidegate_history::Retention| kept.files.zip(kept.recordings).map(|(files, recordings)| files.max(recordings));
         self.history.cutoff(tenant, longest).0..since.unwrap_or(u64::MAX)

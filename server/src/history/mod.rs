@@ -15,7 +15,7 @@ use anyhow::Context;
 use host::{Joined, NodeHost};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tidegate_feature::internal::{JobMonitor, JobRunner};
+use tidegate_feature::{JobMonitor, JobRunner};
 use tidegate_history::{DIRECTORY, History, Host, Settings};
 use tidegate_model::TenantId;
 use tidegate_model::port::Blobs;
@@ -24,7 +24,7 @@ use tidegate_router::audit::Audit;
 use tidegate_router::cluster::Transport;
 use tidegate_router::keys::DestroyHook;
 use tidegate_router::node::{Archive, Cells};
-use tidegate_services::internal::Features;
+use tidegate_services::Features;
 
 /// Whether a tenant is in this node's shard, by the shard's own logs; none while the node is catching up.
 pub(crate) fn holds(cells: &Cells, tenant: TenantId) -> Option<bool> {
@@ -63,7 +63,7 @@ impl Running {
         let Some((shard, directory)) = directory.and_then(|directory| Some((directory.own()?, directory))) else { return };
         let host = Arc::clone(&self.host);
         let holds = move |tenant| if directory.is_sharded() { holds(&host.joined()?.cells, tenant) } else { Some(true) };
-        tidegate_history::internal::join_shard(&self.history, shard, Box::new(holds));
+        tidegate_history::join_shard(&self.history, shard, Box::new(holds));
     }
 
     /// What gives reports the names of accounts.
@@ -84,7 +84,7 @@ impl Running {
         for (keys, directory) in cells.all().iter().filter_map(|node| node.keys().zip(self.directory.clone())) {
             let is_away =
                 move |tenant| !directory.is_local(tenant) || matches!(directory.locate(tenant).state, State::Moving { .. });
-            tidegate_router::internal::know_absent_tenants(keys, is_away);
+            keys.know_absent_tenants(is_away);
         }
         let history = &self.history;
         if let Some(transport) = &transport {
@@ -148,7 +148,7 @@ impl Running {
 
     /// Has [`Self::on_destroy`] reach the channels of this host.
     pub(crate) fn erase_in(&self, channels: &tidegate_channels::channel::Host) {
-        self.host.erase_in_channels.get_or_init(|| Arc::new(tidegate_channels::internal::address_eraser(channels)));
+        self.host.erase_in_channels.get_or_init(|| Arc::new(channels.address_eraser()));
     }
 
     /// What is left to do to stop it. It blocks.

@@ -11,16 +11,15 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-use tidegate_feature::internal::{Job, JobRunner, blocking};
+use tidegate_feature::{Job, JobRunner, blocking};
 use tidegate_history::{Database, Error, History, Labels};
-use tidegate_model::internal::ShardId;
 use tidegate_model::name::symbol;
-use tidegate_model::{ConversationId, Millis, TenantId, Timestamp};
+use tidegate_model::{ConversationId, Millis, ShardId, TenantId, Timestamp};
 use tidegate_router::audit::Audit;
-use tidegate_router::internal::is_record_key;
+use tidegate_router::keys::is_record_key;
 use tidegate_router::node::{Cells, NodeHandle};
 use tidegate_router::statistics::Earlier;
-use tidegate_services::internal::Features;
+use tidegate_services::Features;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout_at};
 
@@ -144,7 +143,7 @@ impl Upkeep {
             // One query for each cell. With one for each tenant, a single busy tenant would make all idle ones cost CPU.
             let mut policies = BTreeMap::new();
             for node in self.cells.all().iter().filter(|node| quiet_rounds < 2 && node.is_ready()).collect::<Vec<_>>() {
-                let Ok(hashes) = tidegate_router::internal::policy_hashes(node.cell()).await else {
+                let Ok(hashes) = tidegate_router::cell::policy_hashes(node.cell()).await else {
                     quiet_rounds = 0;
                     continue;
                 };
@@ -219,7 +218,7 @@ impl Upkeep {
         loop {
             sleep(ROUND).await;
             let now = self.cells.first().cell().log_time();
-            changed.extend(tidegate_history::internal::take_retention_changes(&self.history));
+            changed.extend(tidegate_history::take_retention_changes(&self.history));
             let is_due = now >= due;
             if (!is_due && changed.is_empty())
                 || !self.cells.is_ready()

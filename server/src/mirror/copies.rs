@@ -7,12 +7,10 @@ use parking_lot::RwLock;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_channels::TokenAuthority;
-use tidegate_channels::internal::{Inboxes, Placement, with_tenant_epochs};
+use tidegate_channels::{Inboxes, Placement, TokenAuthority, with_tenant_epochs};
 use tidegate_http::Problem;
-use tidegate_model::internal::ShardId;
 use tidegate_model::port::{BoxFuture, PortError};
-use tidegate_model::{Millis, TenantId};
+use tidegate_model::{Millis, ShardId, TenantId};
 use tokio::sync::watch;
 
 /// How long a session waits for an inbox that the directory lists and that has not arrived.

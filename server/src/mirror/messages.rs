@@ -4,11 +4,10 @@ use crate::channels::AccountsCopy;
 use crate::shards::{Entry, Shards, State};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use tidegate_channels::internal::NamesCopy;
-use tidegate_model::internal::ShardId;
+use tidegate_channels::NamesCopy;
 use tidegate_model::port::PortError;
 use tidegate_model::wire::ServiceId;
-use tidegate_model::{AccountId, ConversationId, Millis, SeatId, TenantId};
+use tidegate_model::{AccountId, ConversationId, Millis, SeatId, ShardId, TenantId};
 use tidegate_router::audit::Actor;
 
 /// Lines of a conversation, each with whether the customer wrote it.

@@ -22,16 +22,13 @@ use serde::de::DeserializeOwned;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_channels::NameTable;
-use tidegate_channels::internal::{NamesCopy, set_session_rate};
-use tidegate_feature::internal::{Job, JobMonitor, JobRunner};
-use tidegate_model::internal::ShardId;
+use tidegate_channels::{NameTable, NamesCopy};
+use tidegate_feature::{Job, JobMonitor, JobRunner};
 use tidegate_model::port::PortError;
 use tidegate_model::wire::ServiceId;
-use tidegate_model::{Millis, NodeId, TenantId};
+use tidegate_model::{Millis, NodeId, ShardId, TenantId};
 use tidegate_router::audit::Actor;
 use tidegate_router::auth::AdminGrant;
-use tidegate_router::internal::set_admission_share;
 
 /// How long a source keeps a poll waiting, and how long its answer may take in all.
 const POLL_FOR: Duration = Duration::from_secs(5);
@@ -212,8 +209,8 @@ impl Mirror {
     }
 
     fn set_limits(&self, tenant: TenantId, settings: &Settings) {
-        set_admission_share(&self.routed.admission, tenant, settings.admission.0, &settings.admission.1);
-        self.sockets.handle().iter().for_each(|handle| set_session_rate(handle, tenant, settings.sessions_per_second));
+        self.routed.admission.set_share(tenant, settings.admission.0, &settings.admission.1);
+        self.sockets.handle().iter().for_each(|handle| handle.set_session_rate(tenant, settings.sessions_per_second));
     }
 
     fn has_copied_inboxes(&self, tenant: TenantId) -> bool {

@@ -10,8 +10,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use tidegate_model::{NodeId, TenantId};
 use tidegate_router::blobs::Lent;
-use tidegate_router::internal::moves::{Differing, Export, Feed, Listing, Transfer, keep_policy_text};
-use tidegate_router::node::NodeHandle;
+use tidegate_router::cluster::{Differing, Export, Feed, Listing, Transfer};
+use tidegate_router::node::{NodeHandle, keep_policy_text};
 use tidegate_router::replicated::{AT_ONCE, Object};
 
 const FILES_AT_ONCE: usize = 8;

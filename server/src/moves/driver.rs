@@ -8,9 +8,8 @@ use super::steps::{self, Seen, Step};
 use crate::shards::{Change, Entry};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_model::TenantId;
-use tidegate_model::internal::ShardId;
-use tidegate_router::internal::moves::{Export, Listing, Residence, Transfer};
+use tidegate_model::{ShardId, TenantId};
+use tidegate_router::cluster::{Export, Listing, Residence, Transfer};
 use tidegate_router::node::NodeHandle;
 use tokio::time::{Instant, sleep};
 

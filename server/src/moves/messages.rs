@@ -7,13 +7,13 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
-use tidegate_model::internal::ShardId;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId};
-use tidegate_model::{CellId, Millis, NodeId, TenantId};
+use tidegate_model::{CellId, Millis, NodeId, ShardId, TenantId};
+use tidegate_router::cluster::{Export, Feed, Listing};
 use tidegate_router::events::{Event, EventNo, Gap, Page};
-use tidegate_router::internal::moves::{Export, Feed, Listing, ReadOtherShard, former_events};
-use tidegate_router::internal::records::Cursor;
+use tidegate_router::node::{ReadOtherShard, former_events};
+use tidegate_store::records::Cursor;
 
 /// How long an answer may take. The source reads a whole file before it lends any of it.
 const PATIENCE: Millis = Millis(10_000);

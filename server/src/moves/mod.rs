@@ -24,16 +24,14 @@ use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_feature::internal::{Job, JobMonitor, JobRunner};
+use tidegate_feature::{Job, JobMonitor, JobRunner};
 use tidegate_history::History;
-use tidegate_model::internal::ShardId;
 use tidegate_model::wire::ServiceId;
-use tidegate_model::{CellId, TenantId};
-use tidegate_router::cluster::Cluster;
+use tidegate_model::{CellId, ShardId, TenantId};
+use tidegate_router::cluster::{Cluster, RecordStore, Residence, follow_directory};
 use tidegate_router::http::Api;
-use tidegate_router::internal::moves::{Residence, attach, follow_directory, read_other_shards_with, remove_departed};
-use tidegate_router::internal::records::RecordStore;
-use tidegate_router::node::Cells;
+use tidegate_router::http::moves::attach;
+use tidegate_router::node::{Cells, read_other_shards_with, remove_departed};
 use tokio::time::sleep;
 
 /// How soon a node looks again at what it could not clean up yet.

@@ -4,11 +4,10 @@ use super::messages::Question;
 use super::requests::silent;
 use super::{Moves, is_under_way};
 use futures_util::future::join_all;
-use tidegate_history::internal::contacts_begun_since;
+use tidegate_history::contacts_begun_since;
 use tidegate_http::Problem;
-use tidegate_model::internal::ShardId;
-use tidegate_model::{TenantId, Timestamp};
-use tidegate_router::internal::moves::{PlannedMove, RebalancePlan, ShardLoad};
+use tidegate_model::{ShardId, TenantId, Timestamp};
+use tidegate_router::http::moves::{PlannedMove, RebalancePlan, ShardLoad};
 
 /// The time over which load is measured.
 const WINDOW_MS: u64 = 600_000;

@@ -7,8 +7,9 @@ use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 use std::sync::Arc;
 use tidegate_model::TenantId;
-use tidegate_router::internal::moves::Transfer;
-use tidegate_router::internal::records::{Cursor, Row, Step, WithRecords as _};
+use tidegate_router::cluster::Transfer;
+use tidegate_router::documents::WithRecords as _;
+use tidegate_store::records::{Cursor, Row, Step};
 use tokio::task::spawn_blocking;
 
 /// About the bytes of a page, whose last record may be much longer, and the most of one answer.

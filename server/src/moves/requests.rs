@@ -6,14 +6,13 @@ use super::{Moves, coming_to, is_under_way};
 use crate::shards::{Change, ChangeError, Entry, State};
 use std::sync::{Arc, Weak};
 use tidegate_core::tenant::MOVES_MAX;
-use tidegate_history::internal::database_id;
+use tidegate_history::database_id;
 use tidegate_http::Problem;
-use tidegate_model::internal::ShardId;
 use tidegate_model::port::BoxFuture;
-use tidegate_model::{CellId, Millis, TenantId};
+use tidegate_model::{CellId, Millis, ShardId, TenantId};
 use tidegate_router::cell::OLDEST_SERVED_VERSION;
-use tidegate_router::internal::moves::{MoveDelay, MovePhase, RebalancePlan, TenantMove, TenantMoves, TenantRestore, reserve_home};
-use tidegate_router::node::CreateTenantError;
+use tidegate_router::http::moves::{MoveDelay, MovePhase, RebalancePlan, TenantMove, TenantMoves, TenantRestore};
+use tidegate_router::node::{CreateTenantError, reserve_home};
 
 const UNDER_WAY: &str = "an earlier move of the tenant has not ended; wait for it";
 

@@ -13,16 +13,18 @@ use serde_bytes::ByteBuf;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_core::{Abode, Guard, Tenant};
-use tidegate_feature::internal::blocking;
-use tidegate_history::internal::rewind_for_import;
+use tidegate_feature::blocking;
+use tidegate_history::rewind_for_import;
 use tidegate_http::Problem;
 use tidegate_model::limits::Limits;
 use tidegate_model::{CellId, TenantId, Timestamp};
 use tidegate_router::blobs::Lent;
-use tidegate_router::internal::moves::{Export, Listing, Residence, TenantRestore, Transfer, keep_policy_text};
-use tidegate_router::internal::records::{Row, Step};
-use tidegate_router::internal::repeat_removals;
+use tidegate_router::cluster::{Export, Listing, Residence, Transfer};
+use tidegate_router::http::moves::TenantRestore;
+use tidegate_router::http::repeat_removals;
+use tidegate_router::node::keep_policy_text;
 use tidegate_router::replicated::Object;
+use tidegate_store::records::{Row, Step};
 use tokio::sync::watch;
 
 /// How long an answer waits for a piece to be stored, before the command must ask again.

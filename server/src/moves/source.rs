@@ -7,13 +7,13 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_core::Tenant;
-use tidegate_feature::internal::kinds::is_shared_between_shards;
-use tidegate_history::internal::{database_id, has_stored};
-use tidegate_model::internal::ShardId;
+use tidegate_feature::kinds::is_shared_between_shards;
+use tidegate_history::{database_id, has_stored};
 use tidegate_model::limits::Limits;
-use tidegate_model::{CellId, Seq, TenantId};
-use tidegate_router::internal::moves::{Export, MoveDelay, Transfer, policy_versions, save_webhooks};
-use tidegate_router::node::NodeHandle;
+use tidegate_model::{CellId, Seq, ShardId, TenantId};
+use tidegate_router::cluster::{Export, Transfer};
+use tidegate_router::http::moves::{MoveDelay, policy_versions};
+use tidegate_router::node::{NodeHandle, save_webhooks};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 
@@ -76,7 +76,7 @@ impl Moves {
         }
         let (database, bucket) = (self.database().await?, self.bucket.clone());
         let describe = move |machine: &Tenant| Profile {
-            limits: tidegate_core::internal::limits(machine),
+            limits: machine.limits(),
             version: machine.version(),
             moves: machine.moves().len(),
             database,

@@ -2,8 +2,7 @@
 
 use super::coming_to;
 use crate::shards::Entry;
-use tidegate_model::CellId;
-use tidegate_model::internal::ShardId;
+use tidegate_model::{CellId, ShardId};
 
 /// In the order of a move. Each can be repeated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,13 +5,11 @@ use super::catalogue::in_force;
 use super::kinds::{Config, ResourceKind};
 use super::write::invalid;
 use std::sync::Arc;
-use tidegate_ai::internal::Library;
-use tidegate_ai_agents::internal::AiConfig;
-use tidegate_ai_agents::internal::Endpoint;
-use tidegate_ai_agents::internal::{Comparison, Setup, start_replay};
+use tidegate_ai::Library;
+use tidegate_ai_agents::{AiConfig, Comparison, Endpoint, Setup, start_replay};
 use tidegate_http::Problem;
-use tidegate_router::internal::ai_replay::ReplayJob;
-use tidegate_router::internal::resources::{Draft, Target};
+use tidegate_router::http::workplace::ai_replay::ReplayJob;
+use tidegate_router::http::workplace::resources::{Draft, Target};
 
 impl Resources {
     pub(super) async fn start_replay(&self, target: &Target, draft: Draft, job: ReplayJob) -> Result<(), Problem> {

@@ -14,13 +14,13 @@ use parking_lot::{Mutex, RwLock};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use tidegate_ai_agents::internal::AiConfig;
-use tidegate_answers::internal::Document;
-use tidegate_answers::internal::form::Forms;
-use tidegate_channels::internal::Confinement;
+use tidegate_ai_agents::AiConfig;
+use tidegate_answers::Document;
+use tidegate_answers::form::Forms;
+use tidegate_channels::channel::Confinement;
 use tidegate_model::{SeatId, TenantId};
+use tidegate_people::{Lifecycle, lifecycle_of};
 use tidegate_router::documents::Documents;
-use tidegate_router::internal::{Lifecycle, lifecycle_of};
 
 /// One resource.
 #[derive(Clone)]
@@ -210,7 +210,7 @@ impl Declared {
         Self { tenants: all, bounds }
     }
 
-    pub(crate) fn with_tools(mut self, tools: &tidegate_tools::internal::FileTools) -> Self {
+    pub(crate) fn with_tools(mut self, tools: &tidegate_tools::FileTools) -> Self {
         for (tenant, tool) in tools {
             let entry = Entry::declared("tool", &tool.settings.name, json!(tool.settings), Config::Tool(Arc::clone(tool)));
             self.tenants.entry(*tenant).or_default().push(entry);
@@ -241,7 +241,7 @@ impl Declared {
 
     pub(crate) fn with_cards(mut self, tenants: &[file::Tenant]) -> Self {
         for (tenant, table) in tenants.iter().flat_map(|tenant| tenant.card.iter().map(move |table| (TenantId(tenant.id), table))) {
-            let rule = tidegate_ai_agents::internal::CardRule::new(table).ok();
+            let rule = tidegate_ai_agents::CardRule::new(table).ok();
             let entry = rule.map(|rule| Entry::declared("card", &table.name, json!(table), Config::Card(rule)));
             self.tenants.entry(tenant).or_default().extend(entry);
         }

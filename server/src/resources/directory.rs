@@ -14,7 +14,7 @@ use std::time::Duration;
 use tidegate_http::Problem;
 use tidegate_model::port::PortError;
 use tidegate_model::{Millis, TenantId};
-use tidegate_router::internal::shards::resume_deletion;
+use tidegate_router::http::shards::resume_deletion;
 use tokio::time::timeout;
 
 /// How long a change of a resource waits for the names that it frees.

@@ -7,7 +7,7 @@ use super::catalogue::in_force;
 use super::commit::FILES_MIB;
 use super::kinds::Config;
 use super::write::invalid;
-use tidegate_ai_agents::internal::AiConfig;
+use tidegate_ai_agents::AiConfig;
 use tidegate_http::Problem;
 use tidegate_model::TenantId;
 

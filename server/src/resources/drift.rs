@@ -7,7 +7,7 @@ use crate::config::ai::hand_over_problems;
 use crate::config::file::Ai;
 use serde_json::Value;
 use tidegate_model::{SeatId, TenantId};
-use tidegate_router::internal::resources::Resource;
+use tidegate_router::http::workplace::resources::Resource;
 
 impl Resources {
     /// Adds errors and warnings to a tenant's resources. None if the tenant cannot be read now.

@@ -12,17 +12,16 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use tidegate_channels::channel::Channel;
 use tidegate_core::{AccountView, AgentView, Tenant};
-use tidegate_feature::internal::kinds;
+use tidegate_feature::kinds;
 use tidegate_http::Problem;
-use tidegate_model::internal::{pool, size};
 use tidegate_model::name::symbol;
 use tidegate_model::policy::{AI_SKILL, AccountProfile, AgentProfile, Delivery};
-use tidegate_model::{Millis, TenantId};
-use tidegate_router::documents::Documents;
-use tidegate_router::internal::declared::{self, Item as Declared};
-use tidegate_router::internal::records::WithRecords as _;
-use tidegate_router::internal::resources::Export;
-use tidegate_services::internal::Family;
+use tidegate_model::{Millis, TenantId, pool, size};
+use tidegate_router::documents::{Documents, WithRecords as _};
+use tidegate_router::http::workplace::declared;
+use tidegate_router::http::workplace::declared::Item as Declared;
+use tidegate_router::http::workplace::resources::Export;
+use tidegate_services::Family;
 use toml_edit::{ArrayOfTables, DocumentMut, InlineTable, Item, Table};
 
 /// The key under which a table of the file has the listener that resources from the API share.
@@ -53,7 +52,7 @@ impl Roster {
         };
         Self {
             policy: machine.policy_hash(),
-            size: size::name(&tidegate_core::internal::limits(machine)),
+            size: size::name(&machine.limits()),
             names: machine.kept_names().chain(declared).map(|(symbol, name)| (symbol, name.to_owned())).collect(),
             agents: machine.agents().into_iter().map(with_access).collect(),
             accounts: machine.accounts(),

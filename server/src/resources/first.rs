@@ -10,7 +10,7 @@ use std::{fs, io};
 use tidegate_channels::channel::Channel;
 use tidegate_model::TenantId;
 use tidegate_router::files;
-use tidegate_router::internal::resources::{Draft, ResourceService, Target};
+use tidegate_router::http::workplace::resources::{Draft, ResourceService, Target};
 use tidegate_router::node::IfActive;
 
 /// In the data directory, until the first start.
@@ -18,7 +18,7 @@ const FILE: &str = "first-inbox.json";
 const TENANT: TenantId = TenantId(1);
 
 /// Asks the first start for an inbox that leads to the queue of the same name, and that no site may embed.
-pub(crate) fn request_first_inbox(dir: &Path, name: &str) -> io::Result<()> {
+pub fn request_first_inbox(dir: &Path, name: &str) -> io::Result<()> {
     let settings = json!({ "name": name, "origins": [], "allow": { "queues": [name] } });
     files::replace(&dir.join(FILE), files::PRIVATE, settings.to_string().as_bytes())
 }

@@ -5,13 +5,13 @@ use super::{Follower, InForce, Resources};
 use crate::forms::{TEMPLATES, preview};
 use futures_util::future::BoxFuture;
 use std::sync::Arc;
-use tidegate_answers::internal::form::{Form, Forms};
+use tidegate_answers::form::{Form, Forms};
 use tidegate_core::policy::WholePolicy;
 use tidegate_http::Problem;
 use tidegate_model::TenantId;
-use tidegate_router::internal::resources::Resource;
-use tidegate_router::internal::resources::forms::{FormDefinition, FormPreview, FormService, PreviewRequest};
-use tidegate_services::internal::LiveForms;
+use tidegate_router::http::workplace::forms::{FormDefinition, FormPreview, FormService, PreviewRequest};
+use tidegate_router::http::workplace::resources::Resource;
+use tidegate_services::LiveForms;
 
 impl Follower for LiveForms {
     fn update<'a>(&'a self, tenant: TenantId, now: &'a InForce) -> BoxFuture<'a, ()> {

@@ -10,16 +10,14 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::path::Path;
 use std::sync::Arc;
-use tidegate_ai_agents::internal::AiConfig;
-use tidegate_ai_agents::internal::{CardRule, CardSettings};
-use tidegate_answers::internal::form::Form;
-use tidegate_channels::channel::Check;
-use tidegate_channels::internal::{self, Confinement, Uses};
+use tidegate_ai_agents::{AiConfig, CardRule, CardSettings};
+use tidegate_answers::form::Form;
+use tidegate_channels::channel::{Check, Confinement, Uses};
 use tidegate_channels::provider::Account;
 use tidegate_core::policy::WholePolicy;
 use tidegate_model::policy::{AccountProfile, Delivery};
 use tidegate_model::{AccountId, TenantId};
-use tidegate_tools::internal::{Tool, ToolSettings};
+use tidegate_tools::{Tool, ToolSettings};
 
 /// The name of a resource that a tenant has once.
 pub(super) const DEFAULT: &str = "default";
@@ -43,7 +41,7 @@ pub(super) enum Config {
     Account(Configured),
     Ai(Arc<AiConfig>),
     Tool(Arc<Tool>),
-    Document(Arc<tidegate_answers::internal::Document>),
+    Document(Arc<tidegate_answers::Document>),
     Form(Arc<Form>),
     Card(Arc<CardRule>),
     Retention(RetentionSettings),
@@ -172,12 +170,12 @@ fn other<S: DeserializeOwned>(
     let account = Account { tenant: around.tenant, account: AccountId(0), name: name.to_owned() };
     let policy = around.tenant_now.map(|(policy, _)| policy);
     let mut check = Check::new(account, AccountProfile::new(name, Delivery::View), Path::new(""), policy.map(WholePolicy::view));
-    internal::confine(&mut check, around.confinement);
+    check.confine(around.confinement);
     Ok(findings(read(&given, &mut check), check))
 }
 
 fn findings(config: Option<Config>, check: Check<'_>) -> Findings {
-    let uses = internal::uses(&check).clone();
+    let uses = check.uses().clone();
     Findings {
         config: config.filter(|_| check.errors.is_empty()),
         profile: None,

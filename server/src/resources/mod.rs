@@ -41,12 +41,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 use stored::{Numbers, Piece, Place, Stored};
-use tidegate_ai_agents::internal::{Agents, AiConfig};
-use tidegate_answers::internal::form::Form;
+use tidegate_ai_agents::{Agents, AiConfig};
+use tidegate_answers::form::Form;
 use tidegate_channels::channel::{Channel, Host};
 use tidegate_channels::provider::Account;
-use tidegate_email::internal::ChatInboxes;
-use tidegate_feature::internal::{Job, JobRunner, Leader};
+use tidegate_email::ChatInboxes;
+use tidegate_feature::{Job, JobRunner, Leader};
 use tidegate_model::{AccountId, TenantId};
 use tidegate_router::documents::Document;
 use tidegate_router::http::Api;
@@ -64,10 +64,10 @@ const LOOK: Duration = Duration::from_millis(20);
 pub(crate) struct InForce {
     pub(crate) accounts: Accounts,
     pub(crate) ai: Vec<AiConfig>,
-    pub(crate) tools: Vec<Arc<tidegate_tools::internal::Tool>>,
-    pub(crate) documents: Vec<Arc<tidegate_answers::internal::Document>>,
+    pub(crate) tools: Vec<Arc<tidegate_tools::Tool>>,
+    pub(crate) documents: Vec<Arc<tidegate_answers::Document>>,
     pub(crate) forms: Vec<Arc<Form>>,
-    pub(crate) cards: Vec<Arc<tidegate_ai_agents::internal::CardRule>>,
+    pub(crate) cards: Vec<Arc<tidegate_ai_agents::CardRule>>,
     pub(crate) retention: Option<RetentionSettings>,
     pub(crate) quotas: Option<Quotas>,
     pub(crate) review: Option<String>,
@@ -179,7 +179,7 @@ impl Resources {
         *self.followers.lock().await = Some(followers);
         self.catch_up().await;
         let this = Arc::downgrade(self);
-        tidegate_router::internal::resources::attach(&self.api, this);
+        tidegate_router::http::workplace::resources::attach(&self.api, this);
         self.leader.respond_to(commit::TOPIC, self, Self::answer_commit);
         jobs.start(Job::new("resources", Arc::clone(self), watch));
         jobs.start(Job::new("resource-directory", Arc::clone(self), Self::follow_directory));
@@ -283,7 +283,7 @@ impl Resources {
         let now = catalogue::in_force(&entries);
         let inboxes = now.accounts.0.iter().filter(|one| one.section == Web::SECTION);
         let inboxes = inboxes.map(|one| (one.account.account, one.account.name.clone())).collect();
-        tidegate_channels::internal::list_tenant(&self.host, tenant, inboxes, now.ai.iter().flat_map(AiConfig::seats).collect());
+        self.host.list_tenant(tenant, inboxes, now.ai.iter().flat_map(AiConfig::seats).collect());
         for follower in followers {
             follower.update(tenant, &now).await;
         }

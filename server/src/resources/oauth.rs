@@ -13,13 +13,12 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Weak};
 use tidegate_channels::channel::Channel;
 use tidegate_cipher::{Secret, TAG};
-use tidegate_email::Email;
-use tidegate_email::internal::SignIn;
+use tidegate_email::{Email, SignIn};
 use tidegate_http::Problem;
 use tidegate_model::TenantId;
 use tidegate_model::port::BoxFuture;
 use tidegate_router::audit::{Actor, Audit};
-use tidegate_router::internal::{MAIL_CALLBACK, MailAuthorization, MailSignIn};
+use tidegate_router::http::{MAIL_CALLBACK, MailAuthorization, MailSignIn};
 
 /// How long a person has for the provider's pages.
 const LIFE_S: u64 = 900;

@@ -4,12 +4,11 @@ use super::Resources;
 use super::stored::{Numbers, Place, Retired, Stored};
 use super::write::pointer;
 use serde_json::Value;
-use tidegate_ai_agents::internal::AiConfig;
+use tidegate_ai_agents::AiConfig;
 use tidegate_core::Tenant;
 use tidegate_core::tenant::AccessChange;
 use tidegate_http::Problem;
-use tidegate_model::internal::pool;
-use tidegate_model::{SeatId, TenantId};
+use tidegate_model::{SeatId, TenantId, pool};
 use tidegate_router::http::AccessError;
 
 /// The seats that an AI agent's settings ask for.

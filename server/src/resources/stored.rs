@@ -11,7 +11,7 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tidegate_cipher::{Secret, TAG};
-use tidegate_feature::internal::kinds;
+use tidegate_feature::kinds;
 use tidegate_model::{AccountId, TenantId};
 use tidegate_router::documents::{Document, Documents};
 

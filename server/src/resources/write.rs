@@ -15,14 +15,13 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_channels::channel::{Channel as _, TestStep};
-use tidegate_channels::internal::Confinement;
+use tidegate_channels::channel::{Channel as _, Confinement, TestStep};
 use tidegate_email::Email;
 use tidegate_http::Problem;
 use tidegate_model::{Millis, TenantId};
 use tidegate_router::http::ConfiguredAccount;
-use tidegate_router::internal::ai_replay::ReplayJob;
-use tidegate_router::internal::resources::{
+use tidegate_router::http::workplace::ai_replay::ReplayJob;
+use tidegate_router::http::workplace::resources::{
     Draft, Export, Kind, Resource, ResourceService, StoredFile, Target, TestResult, store_document,
 };
 use tidegate_router::node::IfActive;
@@ -424,8 +423,8 @@ impl Resources {
         let steps = async {
             match (kind, config) {
                 (ResourceKind::Account(channel), Some(Config::Account(account))) => channel.test(&account, self.host.clone()).await,
-                (_, Some(Config::Tool(tool))) => tidegate_tools::internal::test_tool(&tool).await,
-                (_, Some(Config::Ai(ai))) => tidegate_ai_agents::internal::test_agent(Arc::unwrap_or_clone(ai)).await,
+                (_, Some(Config::Tool(tool))) => tidegate_tools::test_tool(&tool).await,
+                (_, Some(Config::Ai(ai))) => tidegate_ai_agents::test_agent(Arc::unwrap_or_clone(ai)).await,
                 _ => Vec::new(),
             }
         };
@@ -514,7 +513,7 @@ impl ResourceService for Resources {
         Box::pin(self.read_files(target, name))
     }
 
-    fn forms(&self) -> &dyn tidegate_router::internal::resources::forms::FormService {
+    fn forms(&self) -> &dyn tidegate_router::http::workplace::forms::FormService {
         self
     }
 

@@ -16,18 +16,18 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_core::tenant::{AccessChange, SeatAccess};
 use tidegate_core::{AgentView, Tenant};
-use tidegate_feature::internal::{Job, JobRunner};
+use tidegate_feature::{Job, JobRunner};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::limits::Limits;
 use tidegate_model::policy::AgentProfile;
 use tidegate_model::port::{AgentGrant, DeskTokens, Ingress as _, PortError};
 use tidegate_model::{SeatId, TenantId};
 use tidegate_router::audit::Actor;
+use tidegate_router::http::shards::vacate_seat;
+use tidegate_router::http::workplace::declared;
+use tidegate_router::http::workplace::declared::Item;
 use tidegate_router::http::{AccessError, Api};
-use tidegate_router::internal::declared::{self, Item};
-use tidegate_router::internal::shards::vacate_seat;
-use tidegate_router::internal::{grow_tenant, set_tokens_max};
-use tidegate_router::node::{Cells, IfActive, NodeHandle, PolicyText, TenantConfig};
+use tidegate_router::node::{Cells, IfActive, NodeHandle, PolicyText, TenantConfig, grow_tenant};
 use tokio::sync::{Mutex, watch};
 use tokio::time::{sleep, timeout};
 
@@ -261,7 +261,7 @@ impl Applier {
 
 /// Returns whether the limit has changed.
 fn replace_tokens_max(api: &Api, file: &FromFile) -> bool {
-    api.security().is_some_and(|security| set_tokens_max(&security.tokens, file.api_tokens_max) != file.api_tokens_max)
+    api.security().is_some_and(|security| security.tokens.set_tokens_max(file.api_tokens_max) != file.api_tokens_max)
 }
 
 /// A login opens its seat only while the agent that it was written for has it.
@@ -559,7 +559,6 @@ impl Server {
     }
 
     /// A desk token for a configured agent, good for a day; none if the agent is disabled or removed.
-    #[doc(hidden)]
     pub async fn configured_agent_token(&self, tenant: TenantId, seat: SeatId) -> anyhow::Result<Option<String>> {
         if self.shards.as_ref().is_some_and(|shards| !shards.is_local(tenant)) {
             return Ok(None);

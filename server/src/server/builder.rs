@@ -52,7 +52,6 @@ impl Builder {
     }
 
     /// A configuration that was read already.
-    #[doc(hidden)]
     pub fn checked(self, checked: Checked) -> Self {
         Self { checked: Some(checked), ..self }
     }
@@ -78,7 +77,6 @@ impl Builder {
     }
 
     /// Another source of log time, so that tests need not wait for deadlines.
-    #[doc(hidden)]
     pub fn clock(self, clock: Arc<dyn ClockSource>) -> Self {
         Self { clock: Some(clock), ..self }
     }
@@ -189,11 +187,17 @@ impl Builder {
         server.reloader = file.map(reloader);
         Ok(server)
     }
+
+    /// Has `tap` hear the outputs of every entry. Configured traces take its place.
+    pub fn with_tap(mut self, tap: Arc<dyn PassageTap>) -> Builder {
+        self.tap = Some(tap);
+        self
+    }
 }
 
 impl Server {
     /// The names of a tenant's web inboxes.
-    pub(crate) fn inbox_names(&self, tenant: TenantId) -> Vec<String> {
+    pub fn inbox_names(&self, tenant: TenantId) -> Vec<String> {
         self.resources.inbox_names(tenant)
     }
 }

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_feature::internal::{Job, JobRunner};
+use tidegate_feature::{Job, JobRunner};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::output::Outcome;
 use tidegate_model::{Millis, TenantId, Term};

@@ -16,7 +16,9 @@ mod reload;
 pub(crate) mod stopped;
 
 pub use builder::Builder;
+pub use rehearsal::{Rehearsed, rehearse};
 pub use reload::ReloadError;
+pub use stopped::StoppedNode;
 
 use crate::backup::epoch;
 use crate::channels::web::Web;
@@ -43,14 +45,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
-use tidegate_ai_agents::internal::{Agents, AiConfig, Verdicts};
-use tidegate_answers::internal::NO_ANSWER;
-use tidegate_answers::internal::form::Forms;
+use tidegate_ai_agents::{Agents, AiConfig, Verdicts};
+use tidegate_answers::NO_ANSWER;
+use tidegate_answers::form::Forms;
 use tidegate_channels::auth::system_clock;
 use tidegate_channels::channel::Host;
 use tidegate_channels::provider::Ports;
 use tidegate_channels::{Key, KeyRing, NameTable, TokenAuthority};
-use tidegate_feature::internal::{Job, JobMonitor, JobRunner, Leader};
+use tidegate_feature::{Job, JobMonitor, JobRunner, Leader};
 use tidegate_journal::RealDisk;
 use tidegate_model::port::{AgentGrant, Blobs};
 use tidegate_model::{CellId, Millis, SeatId, TenantId};
@@ -59,11 +61,11 @@ use tidegate_router::audit::{Audit, AuditError};
 use tidegate_router::auth::{AdminGrant, Admins, Provider, Role, Tokens};
 use tidegate_router::blobs::{self, BlobLimits, Files, FilesByCell, Tree};
 use tidegate_router::documents::Documents;
+use tidegate_router::http::server_api;
 use tidegate_router::http::{self, Security, SignIn};
-use tidegate_router::internal::server_api;
 use tidegate_router::node::{Cells, NodeConfig, TenantConfig};
-use tidegate_services::internal::Features;
-use tidegate_tools::internal::FileTools;
+use tidegate_services::Features;
+use tidegate_tools::FileTools;
 use tokio::sync::{Notify, oneshot};
 use tokio::task::JoinHandle;
 
@@ -126,7 +128,7 @@ struct FileTables {
     bounds: crate::config::Bounds,
     storage: Option<crate::config::Storage>,
     disk_share: DiskShare,
-    knowledge: BTreeMap<TenantId, Vec<Arc<tidegate_answers::internal::Document>>>,
+    knowledge: BTreeMap<TenantId, Vec<Arc<tidegate_answers::Document>>>,
     forms: BTreeMap<TenantId, Forms>,
 }
 
@@ -175,7 +177,6 @@ impl Server {
     }
 
     /// Starts node, channels and listener; returns once it serves.
-    #[doc(hidden)]
     pub async fn assemble(mut parts: Parts, dir: &Path) -> anyhow::Result<Self> {
         let mut wire = None;
         if let Some(membership) = &parts.cluster {
@@ -236,7 +237,7 @@ impl Server {
         let ai = provision::local_ai(ai, directory.as_deref());
         let for_people = |tenant| classes_for_people(tenant, &accounts);
         let leaves_asides = cells.iter().all(|cell| cell.events.is_some());
-        let built_in = tidegate_ai_agents::internal::BuiltInModel::of(dir);
+        let built_in = tidegate_ai_agents::BuiltInModel::of(dir);
         let ai = Agents::new(&ai, &for_people, &documents, &names, built_in, leaves_asides, &jobs).await;
         let guard = security(dir, &secret)?;
         let own_secret = secret.clone();
@@ -268,7 +269,7 @@ impl Server {
         cells.admit_with(&control);
         let controlled = is_controlled.then(|| Arc::clone(&control));
         let mut authority = TokenAuthority::new(KeyRing::new(vec![Key::new("k1", secret.clone())])?, system_clock());
-        tidegate_channels::internal::follow_secrets(&mut authority, Arc::clone(&signing));
+        authority.follow_secrets(Arc::clone(&signing));
         let authority = Arc::new(authority.with_epoch(Arc::clone(&epoch)));
         let file_room = Arc::new(FileRoom::new(dir, parts.files.tenant_bytes, disk_share, storage.is_some()));
         let files = start_files(&cells, BlobLimits { tenant_bytes: file_room.largest_default(), ..parts.files }, dir).await?;
@@ -284,12 +285,12 @@ impl Server {
             sign_in: parts.sign_in,
             totp_key: data_dir::secret::users_key(&secret),
         };
-        tidegate_router::internal::enforce_lifecycle(&cells, Arc::clone(&workplace.documents));
-        tidegate_router::internal::enforce_blocks(&cells, Arc::clone(&workplace.documents), workplace.totp_key);
+        tidegate_people::enforce_lifecycle(&cells, Arc::clone(&workplace.documents));
+        tidegate_people::enforce_blocks(&cells, Arc::clone(&workplace.documents), workplace.totp_key);
         let ports = Ports { ingress: Arc::new(cells.clone()), blobs: Some(blobs.clone()), notes, clock: system_clock() };
         let signing_key = blake3::derive_key("tidegate channel signatures 1", &secret);
         let mut host = Host::new(ports, Arc::new(cells.clone()), authority.clone(), signing_key);
-        tidegate_channels::internal::set_names(&mut host, Arc::clone(&names));
+        host.set_names(Arc::clone(&names));
         history.erase_in(&host);
         host.ai_seats.clone_from(&machines);
         host.inboxes = accounts.of::<Web>().into_iter().map(|(inbox, _)| ((inbox.tenant, inbox.account), inbox.name)).collect();
@@ -303,7 +304,7 @@ impl Server {
             caught_up: caught_up.clone(),
             other_shards: forwarder.clone().map(|forwarder| forwarder as _),
         };
-        let node: Arc<dyn tidegate_channels::internal::Node> = Arc::new(node);
+        let node: Arc<dyn tidegate_channels::Node> = Arc::new(node);
         host.node = Some(Arc::clone(&node));
         let node = Arc::downgrade(&node);
         let (local, (web, desk)) =
@@ -388,7 +389,7 @@ impl Server {
         let api = server_api(cells.clone(), table(&parts.admins)?, drain_wanted.clone(), parts.rates, others, monitor.clone())
             .guarded(guard);
         let placed = directory.clone();
-        let context = tidegate_services::internal::Context {
+        let context = tidegate_services::Context {
             cells: cells.clone(),
             documents: Arc::clone(&workplace.documents),
             history: history.history.clone(),
@@ -416,10 +417,10 @@ impl Server {
         let api = api.forecasting(connections.forecaster);
         api.attach_history(history.history.clone());
         let documents = Arc::clone(&workplace.documents);
-        tidegate_router::internal::knowledge::attach(&api, ai.knowledge());
+        tidegate_router::http::workplace::knowledge::attach(&api, ai.knowledge());
         crate::records::start(&cells, &documents, cluster::entropy()?);
         api.attach_workplace(workplace);
-        tidegate_router::internal::declared::follow_secrets(&api, Arc::clone(&signing), data_dir::secret::users_key);
+        tidegate_router::http::workplace::declared::follow_secrets(&api, Arc::clone(&signing), data_dir::secret::users_key);
         let bucket = storage.as_ref().map(crate::bucket::Settings::address);
         let backups =
             crate::backup::Online::start(&context, dir, shards.clone(), bucket.clone(), crate::moves::about_backup, &jobs);
@@ -484,14 +485,14 @@ impl Server {
         let address = listener.local_addr().context("the listener has no address")?;
         let (stop, stopped) = oneshot::channel();
         // Paths of customers, desks and pages are tried first; everything else is administration's, its 404 included.
-        let pages = tidegate_console::internal::routes_framed_by(move |inbox| inboxes.origins(inbox));
+        let pages = tidegate_console::routes_framed_by(move |inbox| inboxes.origins(inbox));
         let administration = http::router(api.clone());
         let routes = match &wire {
             Some(link) => routes.route("/readyz", link.check_ready(axum::routing::any_service(administration.clone()))),
             None => routes,
         };
         let routes = provisioner.hold_at_start(routes.merge(pages).fallback_service(channels.routes_before(administration)));
-        let routes = if applier.is_none() { tidegate_console::internal::mark_as_demonstration(routes) } else { routes };
+        let routes = if applier.is_none() { tidegate_console::mark_as_demonstration(routes) } else { routes };
         let routes = match cells.first().cluster() {
             Some(cluster) => listener::after_catching_up(routes, cluster.clone(), caught_up),
             None => routes,
@@ -500,14 +501,14 @@ impl Server {
         let free = move || crate::backup::free(&data).unwrap_or(0);
         cells.first().gauges().export("tidegate_disk_free_bytes", "Free space on the disk of the data directory", free);
         let help = "Refused SIP calls, logins and connections that were for no line";
-        cells.first().gauges().export("tidegate_voice_stray_refusals_total", help, tidegate_voice::internal::stray_refusals);
+        cells.first().gauges().export("tidegate_voice_stray_refusals_total", help, tidegate_voice::stray_refusals);
         let admission = Admission::start(parts.http)?;
         admission.export(cells.first().gauges());
         let public_url = listener::public_url(&admission);
         let sign_ins = MailSignIns::new(&resources, audit.clone(), signing, public_url, (listener::is_tls(&admission), address));
-        tidegate_router::internal::attach_mail_sign_in(&api, Arc::new(sign_ins));
-        tidegate_router::internal::attach_mailer(&api, Arc::new(channels::account_mail::Mailboxes::new(&channels, public_url)));
-        tidegate_router::internal::notify_absent_agents(&api, &jobs);
+        tidegate_router::http::attach_mail_sign_in(&api, Arc::new(sign_ins));
+        api.attach_mailer(Arc::new(channels::account_mail::Mailboxes::new(&channels, public_url)));
+        tidegate_router::http::notify_absent_agents(&api, &jobs);
         let limited = Arc::downgrade(&sockets);
         cells.first().gauges().export(
             "tidegate_web_sessions_limited_total",
@@ -596,7 +597,7 @@ impl Server {
             self.features.pause().await;
             self.channels.finish().await;
         };
-        tokio::join!(tidegate_listener::internal::announce_drain(&self.admission), calls);
+        tokio::join!(tidegate_listener::announce_drain(&self.admission), calls);
     }
 
     /// Goes down gracefully: calls finish, clients are told, what was taken is decided and answered, a snapshot is written.
@@ -660,7 +661,7 @@ async fn start_cells(
         let keys = sealed.then(|| keys::open(&home, membership.is_some())).transpose().context("the node did not start")?;
         if let Some(keys) = &keys {
             keys.on_destroy(history.on_destroy());
-            tidegate_router::internal::know_deleted_tenants(keys, crate::deletion::is_deleted(documents));
+            keys.know_deleted_tenants(crate::deletion::is_deleted(documents));
         }
         config.keys = keys;
         config.cell.follower = Some(names.before(follower));
@@ -670,7 +671,7 @@ async fn start_cells(
         return cluster::join(membership, link, cells, dir).await;
     }
     let Ok([(config, disk)]) = <[_; 1]>::try_from(cells) else { anyhow::bail!("a standalone node has one cell") };
-    let node = tidegate_listener::internal::start_cell(config, disk).await.context("the node did not start")?;
+    let node = tidegate_listener::start_cell(config, disk).await.context("the node did not start")?;
     Ok(node.into())
 }
 
@@ -723,7 +724,8 @@ fn names_of(tenants: &[TenantConfig]) -> BTreeSet<String> {
     names
 }
 
-pub(crate) fn must_restart(node: Result<&Server, &Error>) -> bool {
+/// Whether a node that runs or has failed to start got its cluster's data key too late, and so must be started again.
+pub fn must_restart(node: Result<&Server, &Error>) -> bool {
     match node {
         Ok(server) => server.wire.as_ref().is_some_and(|link| link.carrier.secrets.check_restart().is_err()),
         Err(error) => error.0.is::<cluster::MustRestart>(),

@@ -15,11 +15,9 @@ use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_ai_agents::internal::AiConfig;
+use tidegate_ai_agents::AiConfig;
 use tidegate_http::Problem;
-use tidegate_model::internal::ShardId;
-use tidegate_model::{CellId, Millis, TenantId};
-use tidegate_router::internal::create_tenant_in;
+use tidegate_model::{CellId, Millis, ShardId, TenantId};
 use tidegate_router::node::{Cells, NodeHandle, TenantConfig};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
@@ -223,7 +221,7 @@ impl Provisioner {
                 return Ok(false);
             }
         }
-        Ok(create_tenant_in(&self.cells, *home, tenant.clone()).await?)
+        Ok(self.cells.create_tenant_in(*home, tenant.clone()).await?)
     }
 }
 

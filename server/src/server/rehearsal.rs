@@ -17,9 +17,8 @@ use tidegate_model::wire::{Request, Service, ServiceId, Wire, WireError};
 use tidegate_model::{Millis, NodeId, TenantId};
 use tidegate_replica::Stopped;
 use tidegate_router::actors::LiveConfig;
-use tidegate_router::cell::{CellConfig, Retain, Sealer};
+use tidegate_router::cell::{CellConfig, Retain, Sealer, logged_conversations};
 use tidegate_router::cluster::{ClusterConfig, Transport};
-use tidegate_router::internal::restore::logged_conversations;
 use tidegate_router::keys::Keys;
 use tidegate_router::node::{Cells, NodeConfig, NodeHandle};
 
@@ -92,12 +91,12 @@ async fn start(homes: &[std::path::PathBuf], is_member: bool) -> anyhow::Result<
         ..NodeConfig::new("rehearsal".to_owned(), cell(), Vec::new())
     };
     if !is_member {
-        return Ok(tidegate_listener::internal::start_cell(node(), RealDisk::open(&homes[0])?).await?.into());
+        return Ok(tidegate_listener::start_cell(node(), RealDisk::open(&homes[0])?).await?.into());
     }
     let me = Stopped::open(RealDisk::beside(homes[0].join("cluster"))?)?.context("this is not the log of a cluster node")?.node();
     let cells = homes.iter().map(|home| Ok((node(), RealDisk::open(&cluster::log_directory(home, true)?)?)));
     let config = ClusterConfig::new(vec![me], me, cluster::entropy()?, &cell());
-    let cells = tidegate_listener::internal::join_cells(cells.collect::<anyhow::Result<_>>()?, config, Arc::new(Nowhere)).await?;
+    let cells = tidegate_listener::join_cells(cells.collect::<anyhow::Result<_>>()?, config, Arc::new(Nowhere)).await?;
     // A replica leads once it has applied its whole log.
     for node in cells.all() {
         while !node.cell().leads() {

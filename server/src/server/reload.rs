@@ -15,7 +15,7 @@ use futures_util::future::BoxFuture;
 use std::path::PathBuf;
 use tidegate_router::audit::Actor;
 use tidegate_router::auth::Role;
-use tidegate_router::internal::declared::replace_sign_in;
+use tidegate_router::http::workplace::declared::replace_sign_in;
 
 /// Why a reload did not go through.
 #[derive(Debug, thiserror::Error)]
@@ -103,7 +103,7 @@ impl Reloader {
         self.apply(&change, &next, server).await.map_err(ReloadError::Halfway)?;
         let created = server.provisioner.declare(&next).await.map_err(ReloadError::Halfway)?;
         let ai = local_ai(self.current.ai.clone(), server.shards.as_deref().map(|shards| &**shards));
-        tidegate_ai_agents::internal::hand_over_removed(&server.cells, &ai, &next.ai).await;
+        tidegate_ai_agents::hand_over_removed(&server.cells, &ai, &next.ai).await;
         let mut applied = server.apply(FromFile::of(&next)).await;
         let (resources, failures) = server.resources.declare(Declared::of(&next)).await;
         server.closer.follow(&next.tenants).await;
@@ -135,7 +135,7 @@ impl Reloader {
         }
         // Whether or not they changed: a reload that broke off may have left others in force.
         replace_sign_in(&server.api, next.sign_in, next.oidc.as_ref().map(|oidc| oidc.config.map.clone()));
-        tidegate_channels::internal::set_desk_origins(&server.sockets, &next.desk.origins);
+        server.sockets.set_desk_origins(&next.desk.origins);
         if let Some((level, set)) = change.level.as_ref().zip(self.set_log_level.as_ref()) {
             set(level);
         }

@@ -14,13 +14,13 @@ use futures_util::future::BoxFuture;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, OnceLock, Weak};
-use tidegate_ai_agents::internal::{Agents, Verdicts};
-use tidegate_answers::internal::NO_ANSWER;
+use tidegate_ai_agents::{Agents, Verdicts};
+use tidegate_answers::NO_ANSWER;
 use tidegate_channels::auth::system_clock;
 use tidegate_channels::channel::Running;
 use tidegate_channels::provider::Account;
 use tidegate_channels::{Key, KeyRing, NameTable, TokenAuthority};
-use tidegate_feature::internal::{JobMonitor, JobRunner, Leader};
+use tidegate_feature::{JobMonitor, JobRunner, Leader};
 use tidegate_journal::RealDisk;
 use tidegate_model::port::Blobs;
 use tidegate_model::{AccountId, TenantId, Timestamp};
@@ -28,12 +28,11 @@ use tidegate_router::actors::OutboxKey;
 use tidegate_router::audit::Actor;
 use tidegate_router::blobs::{BlobLimits, FilesByCell};
 use tidegate_router::cell::{CellConfig, Retain};
-use tidegate_router::http::{Api, Problem, Workplace};
-use tidegate_router::internal::{Erasure, Subject, erase_customer, know_deleted_tenants};
+use tidegate_router::http::{Api, Erasure, Problem, Subject, Workplace, erase_customer};
 use tidegate_router::keys::Keys;
 use tidegate_router::log_time::{ClockSource, SystemClock};
 use tidegate_router::node::{Cells, NodeConfig};
-use tidegate_services::internal::{Context, Features, Senders};
+use tidegate_services::{Context, Features, Senders};
 
 /// A node that runs only to erase.
 pub struct StoppedNode {
@@ -74,7 +73,7 @@ async fn open(dir: &Path, disk: RealDisk, keys: Keys) -> anyhow::Result<StoppedN
     let secret = data_dir::secret::open(dir)?;
     let (_, audit) = security(dir, &secret)?;
     let documents = crate::records::open(dir, true)?;
-    know_deleted_tenants(&keys, deletion::is_deleted(&documents));
+    keys.know_deleted_tenants(deletion::is_deleted(&documents));
     let unnoted = note_erasures_for_the_history(dir, &keys);
     let cell = CellConfig { retain: Retain::All, source: Arc::new(WithoutDowntime(SystemClock::new())), ..CellConfig::default() };
     let mut node = NodeConfig::new("tidegate".to_owned(), cell, Vec::new());
@@ -82,7 +81,7 @@ async fn open(dir: &Path, disk: RealDisk, keys: Keys) -> anyhow::Result<StoppedN
     node.live.withhold = Some(Arc::new(|_| true));
     backup::epoch::begin_epoch(dir, &documents, Default::default())?;
     backup::epoch::tell_of_restores(&mut node, data_dir::FIRST, &documents, None);
-    let cells = Cells::from(tidegate_listener::internal::start_cell(node, disk).await.context("the node did not start")?);
+    let cells = Cells::from(tidegate_listener::start_cell(node, disk).await.context("the node did not start")?);
     let blobs: Arc<dyn Blobs> = Arc::new(FilesByCell::new(cells.clone(), start_files(&cells, BlobLimits::default(), dir).await?));
 
     let api = Api::new(cells.clone(), table(&[])?, Arc::default());

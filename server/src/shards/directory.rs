@@ -13,11 +13,9 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use tidegate_feature::internal::kinds;
-use tidegate_model::internal::ShardId;
-use tidegate_model::{NodeId, TenantId};
-use tidegate_router::documents::{Document, DocumentError, Documents};
-use tidegate_router::internal::{document_name, documents_of_kinds};
+use tidegate_feature::kinds;
+use tidegate_model::{NodeId, ShardId, TenantId};
+use tidegate_router::documents::{Document, DocumentError, Documents, document_name, of_kinds as documents_of_kinds};
 use tidegate_router::replicated::{Name, Object, newest};
 use tokio::sync::watch;
 

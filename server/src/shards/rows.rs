@@ -3,8 +3,7 @@
 use crate::config::{Layout, Placed, PublicName};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use tidegate_model::internal::ShardId;
-use tidegate_model::{CellId, TenantId};
+use tidegate_model::{CellId, ShardId, TenantId};
 
 /// Where a tenant is.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -6,9 +6,8 @@ use serde::{Deserialize, Serialize};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use tidegate_feature::internal::kinds::is_shared_between_shards;
-use tidegate_router::documents::Documents;
-use tidegate_router::internal::{document_kind, documents_of_kinds};
+use tidegate_feature::kinds::is_shared_between_shards;
+use tidegate_router::documents::{Documents, kind_of as document_kind, of_kinds as documents_of_kinds};
 use tidegate_router::replicated::{Digests, Object, Shelf, bucket_of};
 
 /// Bytes of objects in one answer, about.
@@ -132,7 +131,7 @@ fn cut(objects: &mut Vec<Object>) -> usize {
 mod tests {
     use super::*;
     use tidegate_model::TenantId;
-    use tidegate_router::internal::document_name;
+    use tidegate_router::documents::document_name;
     use tidegate_router::replicated::{BUCKETS, Version};
 
     #[test]

@@ -8,9 +8,8 @@ use super::rows::{Change, ChangeError, Entry, Row, State};
 use super::sets::Set;
 use futures_util::future::join_all;
 use std::time::Duration;
-use tidegate_model::internal::ShardId;
-use tidegate_model::{CellId, Millis, TenantId};
-use tidegate_router::internal::{read_document_as_leader, write_document_as_leader};
+use tidegate_model::{CellId, Millis, ShardId, TenantId};
+use tidegate_router::cluster::{read_document_as_leader, write_document_as_leader};
 use tidegate_router::replicated::{BODY_BYTES_MAX, Object, Version};
 use tokio::time::{Instant, sleep, timeout};
 

@@ -13,9 +13,9 @@ use hyper::{Request, Response};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::sync::Arc;
-use tidegate_channels::internal::VerifiedCustomer;
+use tidegate_channels::VerifiedCustomer;
 use tidegate_http::client::Error;
-use tidegate_services::internal::{random_token, wall_ms};
+use tidegate_services::{random_token, wall_ms};
 use url::Url;
 
 pub(super) const RESPONSE_BYTES_MAX: usize = 1 << 20;

@@ -16,12 +16,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_answers::signals::{self, Signals};
-use tidegate_channels::internal::verified_customer;
+use tidegate_channels::verified_customer;
 use tidegate_core::tenant::OwnerRole;
 use tidegate_model::output::Item;
 use tidegate_model::port::{Ingress as _, PortError, TranscriptItem};
 use tidegate_model::{AccountId, ContactId, ConversationId, Millis, SeatId, TenantId};
-use tidegate_services::internal::wall_ms;
+use tidegate_services::wall_ms;
 
 /// Calls in one conversation within [`RECENT`], so that nobody tries order numbers one by one.
 const RECENT_CALLS_MAX: usize = 30;

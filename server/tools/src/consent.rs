@@ -3,7 +3,7 @@
 //! Every word of a yes must be a known one. So a complaint, a condition or a question can never confirm, whatever its words are.
 
 use super::settings::ToolSettings;
-use tidegate_answers::internal::Formula;
+use tidegate_answers::Formula;
 use tidegate_answers::signals::{Mood, Signals};
 use tidegate_answers::text::{is_han, plain};
 

@@ -16,7 +16,7 @@ use serde_json::Value;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::port::{Ingress as _, PortError, TranscriptItem};
-use tidegate_services::internal::wall_ms;
+use tidegate_services::wall_ms;
 use tokio::sync::{OwnedRwLockReadGuard, mpsc};
 use tokio::time::{Instant, sleep, timeout};
 

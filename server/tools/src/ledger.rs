@@ -12,12 +12,11 @@ use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_feature::internal::{Job, JobRunner, Leader, Resend};
+use tidegate_feature::{Job, JobRunner, Leader, Resend};
 use tidegate_model::TenantId;
-use tidegate_router::documents::Document;
-use tidegate_router::internal::document_name;
-use tidegate_router::internal::records::{Step, record_of};
-use tidegate_services::internal::wall_ms;
+use tidegate_router::documents::{Document, document_name, record_of};
+use tidegate_services::wall_ms;
+use tidegate_store::records::Step;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, sleep, timeout_at};
 

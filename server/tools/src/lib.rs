@@ -31,18 +31,13 @@ mod tools;
 mod transcript;
 mod trial;
 
-use internal::{Call, Language, Started, ToolArgument, ToolCallState, ToolError, ToolText, Tools};
-use tools::{count, digest};
+pub use argument::{ToolArgument, ToolArgumentType};
+pub use calls::{Call, Started, ToolError};
+pub use row::ToolCallState;
+pub use settings::ToolSettings;
+pub use text::{Language, ToolText};
+pub use tool::Tool;
+pub use tools::{FileTools, Tools};
+pub use trial::test as test_tool;
 
-/// Shared with Tidegate's other crates, and not part of the interface.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::argument::{ToolArgument, ToolArgumentType};
-    pub use crate::calls::{Call, Started, ToolError};
-    pub use crate::row::ToolCallState;
-    pub use crate::settings::ToolSettings;
-    pub use crate::text::{Language, ToolText};
-    pub use crate::tool::Tool;
-    pub use crate::tools::{FileTools, Tools};
-    pub use crate::trial::test as test_tool;
-}
+use tools::{count, digest};

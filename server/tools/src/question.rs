@@ -5,7 +5,7 @@
 use super::consent::{self, Reading};
 use super::row::ToolCallState as State;
 use super::step::{Step, message_of, steps};
-use tidegate_channels::internal::{ChatNote, verified_customer};
+use tidegate_channels::{ChatNote, verified_customer};
 use tidegate_model::Millis;
 use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use tidegate_feature::internal::{Access, Reply, Request as Sent, Route, RouteGroup, path_parameter};
+use tidegate_feature::{Access, Reply, Request as Sent, Route, RouteGroup, path_parameter};
 use tidegate_http::Problem;
 use tidegate_http::schema::{any_text, extensible, integer, object, or_null, pattern, words};
 use tidegate_model::output::Item;
@@ -18,7 +18,7 @@ use tidegate_model::port::TranscriptItem;
 use tidegate_model::{ConversationId, Millis, TenantId};
 use tidegate_router::auth::Permission;
 use tidegate_router::documents::Document;
-use tidegate_services::internal::{random_token, wall_ms};
+use tidegate_services::{random_token, wall_ms};
 use utoipa::ToSchema;
 
 const PAGE_MAX: usize = 50;

@@ -6,7 +6,7 @@ use super::settings::ToolWrite;
 use super::text::{Language, ToolAmount, ToolText};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use tidegate_feature::internal::kinds;
+use tidegate_feature::kinds;
 use tidegate_model::{AccountId, ContactId, ConversationId};
 use tidegate_router::documents::Document;
 use utoipa::ToSchema;

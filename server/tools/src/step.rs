@@ -5,7 +5,7 @@ use super::text::{Language, ToolText, Values};
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
-use tidegate_channels::internal::VerifiedCustomer;
+use tidegate_channels::VerifiedCustomer;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;

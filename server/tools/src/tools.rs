@@ -12,13 +12,13 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
-use tidegate_feature::internal::{Job, JobMonitor, Leader, RouteGroup};
+use tidegate_feature::{Job, JobMonitor, Leader, RouteGroup};
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{ConversationId, TenantId};
+use tidegate_router::cluster::RecordStore;
 use tidegate_router::documents::{Document, Documents};
-use tidegate_router::internal::records::RecordStore;
 use tidegate_router::node::Cells;
-use tidegate_services::internal::{Context, Feature, KeepsTenant};
+use tidegate_services::{Context, Feature, KeepsTenant};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 /// Unless the quota `tool_writes_max` says otherwise.

@@ -5,7 +5,7 @@ use super::text::Language;
 use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_ai::internal::Choices;
+use tidegate_ai::Choices;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::output::{About, Outcome};

@@ -8,8 +8,8 @@ use super::tool::Tool;
 use hyper::Request;
 use serde_json::{Map, Value, json};
 use std::sync::Arc;
+use tidegate_channels::VerifiedCustomer;
 use tidegate_channels::channel::TestStep;
-use tidegate_channels::internal::VerifiedCustomer;
 
 const MEMBERS_SHOWN_MAX: usize = 20;
 const ADVICE: &str = "If that is only because the values are made up, answer unknown values with {\"refused\": \"…\"}";

@@ -49,6 +49,3 @@ pub use kind::{Kind, kind};
 pub use remedy::{Remedies, remedies};
 
 pub mod book;
-
-#[doc(hidden)]
-pub mod internal;

@@ -6,8 +6,8 @@ use std::io::{Cursor, Read, Write};
 use std::process::Command;
 use tidegate_exchange::book::plan::{PlanError, Planned, scenario};
 use tidegate_exchange::book::template::template;
+use tidegate_exchange::book::{Chart, GridRow, Sheet};
 use tidegate_exchange::intake::{ReadError, Reading};
-use tidegate_exchange::internal::workbook::{self, Chart, GridRow, Sheet};
 use tidegate_exchange::problem::{Faults, Language};
 use tidegate_exchange::sheet::Book;
 use tidegate_sim::floor::Setup;
@@ -68,7 +68,7 @@ fn parts(bytes: &[u8]) -> BTreeMap<String, Vec<u8>> {
 fn results_come_in_and_the_planners_own_stays() {
     let before = template(Language::English).expect("a workbook");
     let planned = read(&before).expect("a scenario");
-    let results = workbook::results(&outcome(&planned), planned.start, Language::English);
+    let results = tidegate_exchange::book::results::results(&outcome(&planned), planned.start, Language::English);
     let after = added(&before, &results);
     let (own, new) = (parts(&before), parts(&after));
     let changed: Vec<&str> =
@@ -98,14 +98,18 @@ fn rows_of(bytes: &[u8], sheet: &str) -> Vec<String> {
 
 fn added(book: &[u8], sheets: &[Sheet]) -> Vec<u8> {
     let mut to = Cursor::new(Vec::new());
-    workbook::add_to(Cursor::new(book), sheets, &mut to).expect("added");
+    tidegate_exchange::book::graft::add_to(Cursor::new(book), sheets, &mut to).expect("added");
     to.into_inner()
 }
 
 #[test]
 fn times_and_charts_come_into_a_workbook_once_whatever_its_epoch() {
     let noon = jiff::civil::date(2026, 3, 2).at(12, 30, 0, 0);
-    let row = vec![workbook::Cell::DateTime(noon), workbook::Cell::Count(7.0), workbook::Cell::Share(f64::NAN)];
+    let row = vec![
+        tidegate_exchange::book::Cell::DateTime(noon),
+        tidegate_exchange::book::Cell::Count(7.0),
+        tidegate_exchange::book::Cell::Share(f64::NAN),
+    ];
     let chart = Chart { title: "Volume".into(), x: 0, bars: vec![1], lines: vec![2] };
     let sheets = [Sheet { chart: Some(chart), ..Sheet::new("By interval", &["from", "offered", "service level"], vec![row]) }];
     let own = template(Language::English).expect("a workbook");
@@ -117,7 +121,7 @@ fn times_and_charts_come_into_a_workbook_once_whatever_its_epoch() {
     }
     let from_1904 = from_1904.finish().expect("an archive").into_inner();
     let twice = added(&added(&own, &sheets), &sheets);
-    for book in [&workbook::write(&sheets).expect("written"), &twice, &added(&from_1904, &sheets)] {
+    for book in [&tidegate_exchange::book::write(&sheets).expect("written"), &twice, &added(&from_1904, &sheets)] {
         assert_eq!(rows_of(book, "By interval")[1], "2026-03-02 12:30:00|7");
         let parts = parts(book);
         let text = |part: &[u8]| String::from_utf8_lossy(part).into_owned();
@@ -134,7 +138,9 @@ fn a_grid_shows_a_night_under_the_day_that_it_starts() {
     let (tuesday, wednesday) = (jiff::civil::date(2026, 3, 3), jiff::civil::date(2026, 3, 4));
     let shifts = vec![(monday.at(22, 0, 0, 0), tuesday.at(6, 0, 0, 0))];
     let person = GridRow { name: "=1+1".into(), group: "sales".into(), shifts, leave: vec![wednesday], hours: 7.5 };
-    let book = workbook::write(&[workbook::grid("Grid", monday, wednesday, &[person], Language::Chinese)]).expect("written");
+    let book =
+        tidegate_exchange::book::write(&[tidegate_exchange::book::grid("Grid", monday, wednesday, &[person], Language::Chinese)])
+            .expect("written");
     let expected = ["坐席|组|周一 2026-03-02|周二 2026-03-03|周三 2026-03-04|计薪工时", "=1+1|sales|22:00–06:00 +1|休假|7.5"];
     assert_eq!(rows_of(&book, "Grid"), expected);
 }
@@ -144,7 +150,7 @@ fn a_grid_shows_a_night_under_the_day_that_it_starts() {
 fn openpyxl_reads_results_that_were_written_twice() {
     let before = template(Language::English).expect("a workbook");
     let planned = read(&before).expect("a scenario");
-    let results = workbook::results(&outcome(&planned), planned.start, Language::English);
+    let results = tidegate_exchange::book::results::results(&outcome(&planned), planned.start, Language::English);
     let bytes = added(&added(&before, &results), &results);
     let script = "import openpyxl, sys\n\
         book = openpyxl.load_workbook(sys.argv[1])\n\
@@ -168,8 +174,11 @@ fn openpyxl_reads_results_that_were_written_twice() {
 
 #[test]
 fn names_need_no_care() {
-    let rows =
-        vec![vec![workbook::Cell::text("<c r=\"A1\" s=\"0\">")], vec![workbook::Cell::Share(0.5)], vec![workbook::Cell::Empty]];
+    let rows = vec![
+        vec![tidegate_exchange::book::Cell::text("<c r=\"A1\" s=\"0\">")],
+        vec![tidegate_exchange::book::Cell::Share(0.5)],
+        vec![tidegate_exchange::book::Cell::Empty],
+    ];
     let sheet = Sheet { title: vec!["<c s=\"1\">".into()], ..Sheet::new("R&D <\"1\">", &["a & b"], rows) };
     let bytes = added(&template(Language::Chinese).expect("a workbook"), &[sheet]);
     let mut book = Book::open(Cursor::new(bytes), "plan.xlsx").expect("a workbook");

@@ -10,11 +10,7 @@ mod error;
 mod local_store;
 mod store;
 
-/// Shared with Tidegate's other crates, and not part of the interface.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::body::{Body, File, NoBody, NoContent, Reply, Response, Shape, Upload, read_json};
-    pub use crate::error::{Error, ErrorKind, Language, Result, Text, language_of, text};
-    pub use crate::local_store::LocalStore;
-    pub use crate::store::{Action, Change, RECORD_BYTES_MAX, Record, Records, Store, Stored, Versioned};
-}
+pub use body::{Body, File, NoBody, NoContent, Reply, Response, Shape, Upload, read_json};
+pub use error::{Error, ErrorKind, Language, Result, Text, language_of, text};
+pub use local_store::LocalStore;
+pub use store::{Action, Change, RECORD_BYTES_MAX, Record, Records, Store, Stored, Versioned};

@@ -8,6 +8,7 @@ mod predict;
 pub(crate) mod rolling;
 
 pub use interval::Interval;
+pub use rolling::{Load, Rolling, Week, rolling};
 
 use crate::agents::{FITTED_DAYS, Fit};
 use serde::Serialize;

@@ -6,9 +6,8 @@
 
 use crate::goal::{Goal, Seen};
 use crate::trial::{Halt, Trial};
-use tidegate_sim::internal::can_serve;
 use tidegate_sim::run::Part;
-use tidegate_sim::scenario::{Demand, Scenario};
+use tidegate_sim::scenario::{Demand, Scenario, can_serve};
 
 /// See the module.
 #[derive(Clone, Debug)]

@@ -12,9 +12,8 @@ use serde::Serialize;
 use std::convert::Infallible;
 use thiserror::Error;
 use tidegate_sim::floor::{Replication, Setup};
-use tidegate_sim::internal::campaigns::CampaignReport;
 use tidegate_sim::output::{Kn, KnError, select_kn};
-use tidegate_sim::run::{Crew, Figure, Outcome, Part, RunConfig};
+use tidegate_sim::run::{CampaignReport, Crew, Figure, Outcome, Part, RunConfig};
 
 /// One who takes part: a scenario with a policy.
 #[derive(Clone, Debug)]

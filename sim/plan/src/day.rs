@@ -19,11 +19,10 @@ use tidegate_core::policy::WholePolicy;
 use tidegate_model::policy::AgentProfile;
 use tidegate_model::record::{ContactRecord, Exit};
 use tidegate_model::{ClassName, ContactId, Level, QueueName, ReasonName, SkillName, Timestamp};
-use tidegate_sim::calibrate::read::{ReadError, ReadReport, Zone, from_records};
+use tidegate_sim::calibrate::read::{ReadError, ReadReport, Zone, from_records, queue_by_number};
 use tidegate_sim::calibrate::scenario::{handle_of, patience_of};
 use tidegate_sim::calibrate::{CalibrateError, Calibration, FittedClass, Tally as Fitting, calibrate};
 use tidegate_sim::floor::{DemandOutcome, GroupOutcome, Replication};
-use tidegate_sim::internal::queue_by_number;
 use tidegate_sim::kernel::Streams;
 use tidegate_sim::report::Tally;
 use tidegate_sim::scenario::{

@@ -32,7 +32,7 @@ pub(crate) const AGENTS_MAX: u32 = 50_000;
 
 /// Whether the policy gives a demand's contacts to a group, at any step.
 pub(crate) fn serves(policy: &WholePolicy, group: &Group, demand: &Demand) -> bool {
-    tidegate_sim::internal::may_get(group, demand, policy)
+    tidegate_sim::scenario::may_get(group, demand, policy)
 }
 
 impl Levers {

@@ -37,11 +37,8 @@ mod planner;
 
 mod agents;
 mod by_agent;
-mod levels;
+pub mod levels;
 mod work;
-
-#[doc(hidden)]
-pub mod internal;
 
 pub mod apart;
 pub mod backtest;
@@ -59,8 +56,13 @@ pub mod compare;
 pub mod day;
 pub mod tune;
 
+pub use agents::{AgentModel, FITTED_DAYS, FittedLog, KEPT_DAYS, logged_queues};
+pub use by_agent::{Assignment, Broken, OffQueue, PATTERN_COLUMNS, Pattern, ROSTERING_ROUNDS_MAX, Requirement, Rostered};
+pub use by_agent::{Rostering, Turn, Violation, counted_hours, evaluate, evaluated_scenario, evaluation_replications};
+pub use by_agent::{read_people, read_shifts, roster_of, rostering_flags, solve_by_agent, violations, write_people, write_shifts};
 pub use opening::OpeningHours;
 pub use plan::{CELLS_MAX, Effort, PlanError, Stage};
 pub use planned::{Compared, GroupPlan, Held, Planned, PoolPlan, Standing, worst};
 pub use planner::Planner;
 pub use staffing::Staffing;
+pub use work::{DEADLINE_MIN_S, Work};

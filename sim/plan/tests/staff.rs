@@ -3,8 +3,7 @@
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use tidegate_plan::backtest::{self, BacktestError, backtest};
-use tidegate_plan::internal::staff_log;
-use tidegate_plan::staff::{Deferred, Interval, Method, Options, StaffError, Staffed, staff};
+use tidegate_plan::staff::{Deferred, Interval, Method, Options, StaffError, Staffed, staff, staff_log};
 use tidegate_sim::calibrate::read::{ReadReport, Sink};
 use tidegate_sim::calibrate::{At, Ended, History, Observed, Service, Standing, calibrate};
 use tidegate_sim::floor::Setup;

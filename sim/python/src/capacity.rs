@@ -10,9 +10,8 @@ use tidegate_plan::capacity::{Assumptions, WEEKS_MAX, Workforce, Workload, add_b
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::forecast::core::Events;
 use tidegate_sim::forecast::holidays::Calendar;
-use tidegate_sim::forecast::long_range;
 use tidegate_sim::forecast::series::{MAX_DAYS, Series};
-use tidegate_sim::internal::{hours_changed, leave_out_empty_days, level_changes, lone_days};
+use tidegate_sim::forecast::{hours_changed, leave_out_empty_days, level_changes, lone_days, long_range};
 
 /// What the caller says about a history.
 #[derive(Deserialize)]

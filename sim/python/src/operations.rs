@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use tidegate_exchange::row::{IntervalRow, Label, series_names};
 use tidegate_plan::exchange::write_roster;
-use tidegate_plan::internal::{Work, staff_described, staff_log};
-use tidegate_plan::{Planner, backtest, solve, staff};
+use tidegate_plan::staff::{staff_described, staff_log};
+use tidegate_plan::{Planner, Work, backtest, solve, staff};
 use tidegate_sim::calibrate::scenario::ordinary_day;
 use tidegate_sim::calibrate::{DayNumber, History};
 use tidegate_sim::erlang::{Agents, Demand, Formula, Patience, ServiceLevelKind, Target, Waiting, agents_for};
@@ -146,7 +146,7 @@ pub fn run(request: &str, bytes: Vec<u8>, crew: &dyn Crew) -> Result<String> {
                 (options.replications, options.seed) = (replications, seed);
                 table.read_calls(&mut log)?;
                 Ok(if rolling {
-                    json!(tidegate_plan::internal::rolling(&log, &options, crew)?)
+                    json!(tidegate_plan::backtest::rolling(&log, &options, crew)?)
                 } else {
                     json!(backtest::backtest(&log, &options, crew)?)
                 })

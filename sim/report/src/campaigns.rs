@@ -4,8 +4,7 @@ use crate::blocks::{Table, cell, paragraph, section};
 use crate::html::Html;
 use crate::number::Unit;
 use crate::words::Words;
-use tidegate_sim::internal::campaigns::CampaignReport;
-use tidegate_sim::run::Figure;
+use tidegate_sim::run::{CampaignReport, Figure};
 
 type Row = (&'static str, Unit, fn(&CampaignReport) -> &Figure);
 

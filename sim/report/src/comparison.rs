@@ -11,7 +11,7 @@ use crate::words::{Language, Words};
 use tidegate_plan::compare::{Comparison, Figures, Selection};
 use tidegate_plan::merit::Goal;
 use tidegate_plan::tune::Change;
-use tidegate_sim::internal::campaigns::CampaignReport;
+use tidegate_sim::run::CampaignReport;
 
 /// A comparison's page.
 #[derive(Clone, Copy, Debug)]

@@ -25,7 +25,7 @@ use estimate::Model;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use thiserror::Error;
-use tidegate_core::internal::Pacer;
+use tidegate_core::Pacer;
 use tidegate_core::policy::WholePolicy;
 use tidegate_model::policy::AgentProfile;
 use tidegate_model::{ClassName, Timestamp};

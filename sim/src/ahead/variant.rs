@@ -16,7 +16,7 @@ use crate::scenario::campaign::{Campaign, Window};
 use crate::scenario::{Arrivals, PeakPeriod, Phase, Rate, Scenario, Spread};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
-use tidegate_core::internal::Pacer;
+use tidegate_core::Pacer;
 use tidegate_core::policy::{PeakAction, WholePolicy};
 use tidegate_model::ClassName;
 use tidegate_model::policy::{AgentProfile, Queue, Step};

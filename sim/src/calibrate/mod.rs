@@ -36,6 +36,7 @@ pub mod scenario;
 
 pub use contact::{AgentId, At, ClassId, DayNumber, Ended, Names, Observed, Service, Standing};
 pub use fit::{CalibrateError, Calibration, FittedClass, NamedFactors, PatienceByStanding, Unidentified, calibrate};
-pub use history::History;
+pub use history::{History, Latest, breaks_follow_queue, day_without_agents, handle_factor, logged_work, only_classes};
+pub use history::{take_agents, tally_within};
 pub use stats::Estimate;
 pub use tally::{ClassTally, Tally};

@@ -9,9 +9,9 @@ use crate::workload::{Sampler, whole_ms};
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
-use tidegate_core::internal::{PacedCalls, Pacer};
+use tidegate_core::{PacedCalls, Pacer};
 use tidegate_model::QueueName;
-use tidegate_model::internal::campaign::{AttemptResult, Pacing};
+use tidegate_model::campaign::{AttemptResult, Pacing};
 
 /// The entity of the first campaign's stream of fates.
 pub(super) const CAMPAIGNS: usize = 1 << 22;

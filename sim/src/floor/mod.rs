@@ -38,7 +38,7 @@ mod turns;
 mod variant;
 mod waits;
 
-pub(crate) use dialler::CampaignOutcome;
+pub use dialler::CampaignOutcome;
 pub use outcome::{DemandOutcome, FairnessOutcome, GroupOutcome, IntervalOutcome, Replication};
 pub use play::Happened;
 pub(crate) use resume::{Resumed, Stopped};

@@ -7,8 +7,9 @@ use super::play::{Floor, Happened, kind};
 use crate::kernel::EntryId;
 use crate::scenario::campaign::Mode;
 use crate::workload::whole_ms;
-use tidegate_core::internal::{Dialling, PacedCalls};
-use tidegate_model::internal::campaign::AttemptResult;
+use tidegate_core::PacedCalls;
+use tidegate_core::distributor::Dialling;
+use tidegate_model::campaign::AttemptResult;
 use tidegate_model::{ContactId, Millis, SeatId, Timestamp};
 
 /// The calls of all campaigns.

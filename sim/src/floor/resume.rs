@@ -9,7 +9,7 @@ use super::setup::{Setup, SetupError};
 use crate::report::Tally;
 use crate::scenario::{Arrivals, Scenario, Spread};
 use crate::workload::Sampler;
-use tidegate_core::internal::Pacer;
+use tidegate_core::Pacer;
 use tidegate_core::policy::WholePolicy;
 use tidegate_matcher::market::Choice;
 use tidegate_model::policy::{AgentProfile, SkipIf};

@@ -5,7 +5,7 @@ use super::play::{Floor, Happened};
 use super::setup::{DemandSetup, GroupSetup, Setup};
 use crate::report::Tally;
 use tidegate_core::Distributor;
-use tidegate_core::internal::Direct;
+use tidegate_core::distributor::Direct;
 use tidegate_model::Timestamp;
 
 impl Setup {

@@ -36,3 +36,9 @@ pub mod long_range;
 
 pub mod accuracy;
 pub mod rolling;
+
+pub use incidents::{disagreeing_days, level_changes};
+pub use intraday::{Counted, Level};
+pub use irregular::{NewHours, hours_changed, leave_out_empty_days, lone_days};
+pub use one_off::one_off_openings;
+pub use trend::Trend;

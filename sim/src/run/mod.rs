@@ -21,6 +21,7 @@ mod waits;
 
 pub use bands::{BAND, IntervalShares, Place, Shares};
 pub use blocking::Blocking;
+pub use campaigns::{CampaignReport, CampaignRuns};
 pub use fairness::{FairnessGoal, FairnessReport, FairnessSums, GoalReport};
 pub use figure::{Figure, PairSums};
 pub use outcome::{MergeError, Outcome, ReadError};
@@ -34,7 +35,6 @@ pub use waits::{StepSums, WaitSums};
 
 use crate::floor::{Replication, Setup};
 use crate::report::Tally;
-use campaigns::CampaignRuns;
 use std::collections::BTreeSet;
 
 /// How a run is to be made.

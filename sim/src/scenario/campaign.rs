@@ -7,7 +7,7 @@ use super::spread::Spread;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tidegate_core::policy::WholePolicy;
-use tidegate_model::internal::campaign::{ATTEMPTS_MAX, CAMPAIGNS_MAX, CONNECT_WITHIN, Pacing};
+use tidegate_model::campaign::{ATTEMPTS_MAX, CAMPAIGNS_MAX, CONNECT_WITHIN, Pacing};
 use tidegate_model::policy::{SkipIf, Step};
 use tidegate_model::{Level, Millis};
 

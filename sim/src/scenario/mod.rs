@@ -28,6 +28,7 @@ mod spread;
 mod turns;
 mod work;
 
+pub use campaign::{Campaign, Mode, Retries, Threshold, Window};
 pub use channel::{Channel, PreferredAgent, TRUNKS_MAX};
 pub use check::{ROWS_MAX, TEXT_BYTES_MAX, fault_at, parse};
 pub use fair::FairnessGoals;
@@ -35,11 +36,13 @@ pub use file::{Arrivals, AtEnd, Busyness, Callback, Demand, Phase, Profile, Repe
 pub use groups::{AiPool, Group, Learning, Outage, Pause, Shift, Shrinkage, ShrinkageCode, Staffing, StepsAway};
 pub use machines::QUESTIONS_MAX;
 pub use moment::{Moment, MomentError};
+pub use pauses::{ByPhase, Pauses};
 pub use peak::{PEAK_MAX, PeakError};
 pub use peak_plans::PeakPeriod;
 pub use plan::{Over, Plan, Slots, Target};
 pub use quantity::{ClockTime, QuantityError, Rate, SPAN_MAX_S, Span};
 pub use rules::{BreakRule, Cover, People, ShiftRule};
+pub use serving::{can_serve, may_get, queues};
 pub use spread::{Part, Spread};
 pub use work::{BREAKS_MAX, KINDS_MAX, PEOPLE_MAX};
 

@@ -69,7 +69,6 @@ pub fn replay_dir_before(path: impl AsRef<Path>, keep: Keep, witness: &mut dyn W
 ///
 /// # Errors
 /// As [`replay_dir`].
-#[doc(hidden)]
 pub fn replay_dir_from(
     path: &Path,
     start: (Seq, Vec<Tenant>),

@@ -1,9 +1,8 @@
 //! Outbound campaigns: the cap holds, prediction pays, inbound goes first, and lists end when arithmetic says they do.
 
 use crate::floor::kit::{example, nightly, policy, run, setup};
-use tidegate_sim::floor::Setup;
-use tidegate_sim::internal::campaigns::{CampaignOutcome, CampaignReport, CampaignRuns};
-use tidegate_sim::run::{Alone, RunConfig, simulate};
+use tidegate_sim::floor::{CampaignOutcome, Setup};
+use tidegate_sim::run::{Alone, CampaignReport, CampaignRuns, RunConfig, simulate};
 use tidegate_sim::scenario::{Scenario, parse};
 
 const USUAL: &str = "answers = 0.3\ntalk = { kind = 'log-normal', mean = '150s', cv = 0.8 }";

@@ -9,10 +9,10 @@ use tidegate_core::guard::Guard;
 use tidegate_core::policy::WholePolicy;
 use tidegate_core::{SEM_VERSION, Tenant, payload};
 use tidegate_model::call::{Call, CallEvent};
-use tidegate_model::input::{Admin, ContactRequest, FirstOwner, Inbound, InboundAct, Input, SeatAct, SeatInput};
-use tidegate_model::internal::campaign::{
+use tidegate_model::campaign::{
     AttemptAct, AttemptKey, AttemptResult, AttemptStage, CampaignAct, CampaignId, CampaignView, Mode, Pacing, pack_serials,
 };
+use tidegate_model::input::{Admin, ContactRequest, FirstOwner, Inbound, InboundAct, Input, SeatAct, SeatInput};
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Item, Output, SeatNotice};
 use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Requirement};
@@ -22,7 +22,6 @@ use tidegate_model::{
     ReasonName, SeatId, Seq, TenantId, Timestamp,
 };
 use tidegate_sim::floor::{Happened, Setup};
-use tidegate_sim::internal::campaigns;
 use tidegate_sim::scenario::parse;
 
 const POLICY: &str = r#"
@@ -222,7 +221,7 @@ impl Twin {
         }
         for (id, campaign) in (1..).zip(&setup.scenario().campaigns) {
             let pacing = Pacing {
-                mode: if campaign.mode == campaigns::Mode::Predictive { Mode::Predictive } else { Mode::Progressive },
+                mode: if campaign.mode == tidegate_sim::scenario::Mode::Predictive { Mode::Predictive } else { Mode::Progressive },
                 is_running: true,
                 queue: QueueName::of(&campaign.queue),
                 abandon_cap_ppm: (campaign.abandon_cap * 1e6) as u32,
@@ -234,7 +233,7 @@ impl Twin {
     }
 
     fn campaigns(&self) -> Vec<CampaignView> {
-        tidegate_core::internal::campaigns(&self.tenant, Timestamp(self.now))
+        tidegate_core::tenant::campaigns(&self.tenant, Timestamp(self.now))
     }
 
     /// Settles a campaign's finished attempts and begins another. Returns whether the tenant allowed it.
@@ -246,7 +245,7 @@ impl Twin {
         let key = AttemptKey { campaign: view.id, serial: view.serial, row: contact as u32, ..AttemptKey::default() };
         self.inner.insert(contact, AccountId(1));
         self.inbound(at, contact, AttemptAct::Begin { key, node: NodeId(1), reserves_agent: false }.with_data(b""));
-        tidegate_core::internal::attempt(&self.tenant, ConversationId(contact.into())).is_some()
+        tidegate_core::tenant::attempt(&self.tenant, ConversationId(contact.into())).is_some()
     }
 
     fn put(&mut self, at: u64, input: Input<'_>) {

@@ -2,7 +2,7 @@
 
 mod world;
 
-use tidegate_sim::internal::ahead::{Forecast, Open, Question, Range, Slot, Snapshot, Traffic, forecast};
+use tidegate_sim::ahead::{Forecast, Open, Question, Range, Slot, Snapshot, Traffic, forecast};
 use world::{DAY, HOUR, Line, MINUTE, Queue, forgetful, oracle, outcome, snapshot, world};
 
 const SALES: Queue = Queue { name: "sales", peak: 600.0, handle_s: 180.0, patience_s: 150.0 };

@@ -7,7 +7,7 @@ use std::collections::{BinaryHeap, VecDeque};
 use tidegate_core::policy::WholePolicy;
 use tidegate_model::policy::{AgentProfile, Requirement};
 use tidegate_model::{ClassName, Level, Timestamp};
-use tidegate_sim::internal::ahead::{
+use tidegate_sim::ahead::{
     History, Kind, Open, QueueState, SLOT_MS, SLOTS, STORED_DAYS, Shift, Slot, Snapshot, Spell, Stored, shift_times, window_start,
 };
 use tidegate_sim::kernel::Mrg32k3a;

@@ -5,7 +5,7 @@ use crate::error::{Error, ErrorKind, Language, Result, Text, text};
 use crate::jobs::{Job, Jobs, Owner, Progress, Succession};
 use serde::Serialize;
 use std::sync::Arc;
-use tidegate_handler::internal::Records;
+use tidegate_handler::Records;
 
 /// Who made the request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! Errors and other texts for people, in English and Chinese.
 
-pub(crate) use tidegate_handler::internal::{Error, ErrorKind, Language, Result, Text};
+pub(crate) use tidegate_handler::{Error, ErrorKind, Language, Result, Text};
 
 /// Formats a [`Text`]. Further arguments go to both languages.
 macro_rules! text {

@@ -7,7 +7,7 @@
 //! This crate is internal: embedders use `tidegate-server`.
 #![forbid(unsafe_code)]
 
-mod centre;
+pub mod centre;
 mod command;
 mod context;
 mod erasure;
@@ -27,8 +27,15 @@ mod time;
 mod adherence;
 mod agents;
 mod day;
-mod forecast;
+pub mod forecast;
 mod schedule;
 
-#[doc(hidden)]
-pub mod internal;
+pub use context::{Caller, Context};
+pub use day::{WorkingPeriods, working_periods};
+pub use erasure::erase_person;
+pub use jobs::Jobs;
+pub use operation::{Access, Operation, Request};
+pub use schedule::scheduled_pauses;
+pub use table::{find, operations};
+pub use tidegate_handler::{Error, Language, LocalStore, Records, Response, language_of};
+pub use time::Day;

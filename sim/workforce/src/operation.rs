@@ -5,7 +5,7 @@
 use crate::context::{Caller, Context};
 use crate::error::{Error, ErrorKind, Result, text};
 use std::str::FromStr;
-pub(crate) use tidegate_handler::internal::{Body, File, NoBody, NoContent, Reply, Response, Shape, Upload};
+pub(crate) use tidegate_handler::{Body, File, NoBody, NoContent, Reply, Response, Shape, Upload};
 
 /// Who may call an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

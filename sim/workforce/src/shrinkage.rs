@@ -3,7 +3,7 @@
 use crate::error::Result;
 use crate::time::Day;
 use serde::{Deserialize, Serialize};
-use tidegate_handler::internal::{Records, Stored};
+use tidegate_handler::{Records, Stored};
 use utoipa::ToSchema;
 
 /// There is one record.

@@ -178,8 +178,8 @@ mod tests {
 
     #[test]
     fn headers_are_read_and_written() {
-        assert_eq!(tidegate_handler::internal::language_of("de, zh-CN;q=0.8, en;q=0.5"), Language::Chinese);
-        assert_eq!(tidegate_handler::internal::language_of("*"), Language::English);
+        assert_eq!(tidegate_handler::language_of("de, zh-CN;q=0.8, en;q=0.5"), Language::Chinese);
+        assert_eq!(tidegate_handler::language_of("*"), Language::English);
         assert_eq!(File::csv("周\r\n\".csv", "").disposition(), "attachment; filename*=UTF-8''%E5%91%A8%0D%0A%22.csv");
     }
 }

@@ -7,8 +7,7 @@ use crate::jobs::Jobs;
 use crate::operation::{Request, Response};
 use serde_json::Value;
 use std::sync::Arc;
-use tidegate_handler::internal::LocalStore;
-use tidegate_handler::internal::Records;
+use tidegate_handler::{LocalStore, Records};
 
 /// A planner without a contact centre, on Monday 2026-03-02 at 00:00 UTC.
 pub(crate) fn context() -> Context {

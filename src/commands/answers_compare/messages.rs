@@ -9,10 +9,10 @@ use anyhow::{Context, anyhow, ensure};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::Path;
+use tidegate_ai_agents::{Case, CaseReader, decode_text};
 use tidegate_model::limits::BODY_BYTES_MAX;
 use tidegate_model::output::Item;
 use tidegate_model::{ConversationId, SeatId, TenantId};
-use tidegate_server::internal::{Case, CaseReader, decode_text};
 
 const PAGE_CONTACTS: usize = 100;
 /// How many contacts are still searched for newer messages after enough were found, or the period's start was passed.

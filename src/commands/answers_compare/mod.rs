@@ -10,10 +10,10 @@ use anyhow::{anyhow, bail};
 use report::Report;
 use std::io::Write as _;
 use std::path::Path;
+use tidegate_ai_agents::{Comparison, Setup};
 use tidegate_model::TenantId;
 use tidegate_server::ai::read_faq;
 use tidegate_server::config::{Environment, read_with};
-use tidegate_server::internal::{Comparison, Setup, library_of};
 
 pub(super) fn run(args: &AnswersCompare, lang: Lang) -> Result<(), Failure> {
     let mut tenant = args.tenant.map(TenantId);
@@ -59,9 +59,9 @@ fn read_setup(path: &Path, name: Option<&str>, tenant: &mut Option<TenantId>) ->
     if !agents.is_empty() {
         bail!("{}: there are several AI agents; choose one with --tenant and --ai", path.display());
     }
-    let library = library_of(&checked, *tenant.insert(agent.tenant));
-    let setup = Setup::of_agent(agent, Vec::new(), library, tidegate_server::internal::BuiltInModel::of(&checked.data_dir));
-    Ok(tidegate_server::internal::with_actions_of(setup, &checked))
+    let library = checked.library(*tenant.insert(agent.tenant));
+    let setup = Setup::of_agent(agent, Vec::new(), library, tidegate_ai_agents::BuiltInModel::of(&checked.data_dir));
+    Ok(tidegate_server::config::with_actions_of(setup, &checked))
 }
 
 fn check(report: &Report, args: &AnswersCompare) -> Result<(), Failure> {

@@ -5,7 +5,7 @@ use crate::commands::columns::{aligned, printable};
 use crate::say::Lang;
 use serde::Serialize;
 use std::collections::BTreeMap;
-use tidegate_router::internal::ai_replay::{ReplayAnswer, ReplayChange, ReplayOutcome, ReplayRow, ReplayTotals};
+use tidegate_router::http::workplace::ai_replay::{ReplayAnswer, ReplayChange, ReplayOutcome, ReplayRow, ReplayTotals};
 
 /// Rows of each kind in the text.
 const LISTED_MAX: usize = 20;

@@ -15,9 +15,9 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 use tidegate_channels::client::http::exchange;
 use tidegate_model::{NodeId, TenantId};
-use tidegate_router::internal::backups::{BackupPart, BackupPartStatus, BegunBackup};
-use tidegate_server::backup::{Holds, Manifest, Place, free};
-use tidegate_server::internal::{BackupBucket, Installation, ShardPart, backup_place, receive_part, restore_tenant};
+use tidegate_router::http::backups::{BackupPart, BackupPartStatus, BegunBackup};
+use tidegate_server::backup::{Holds, Installation, Manifest, Place, ShardPart, backup_place, free, receive_part};
+use tidegate_server::{BackupBucket, restore_tenant};
 
 /// Between two looks at the parts that are being made, and between two attempts of a read.
 const LOOK: Duration = Duration::from_millis(100);

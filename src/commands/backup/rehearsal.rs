@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use std::io::Write;
 use std::path::Path;
 use tidegate_server::config::Checked;
-use tidegate_server::internal::{Rehearsed, rehearse};
+use tidegate_server::server::{Rehearsed, rehearse};
 
 /// `summary` and `line` describe the backup, for `--json` and for people.
 pub(super) fn run(dir: &Path, checked: Option<&Checked>, summary: Option<Value>, line: &str, lang: Lang) -> Result<(), Failure> {

@@ -89,7 +89,7 @@ pub fn remove(name: &str, files: &Listed, others: &Waits, environment: &Environm
     let (mut ids, mut names, mut strangers, mut is_edge) = (Vec::new(), Vec::new(), Vec::new(), false);
     for file in &files.config {
         let Some(cluster) = config::read_with(file, environment).map_err(Failure::Input)?.cluster else { continue };
-        let listed = tidegate_server::internal::listed_nodes(&cluster);
+        let listed = cluster.listed_nodes();
         names.extend(listed.iter().map(|(known, ..)| known.clone()));
         let Some(&(_, id, shard)) = listed.iter().find(|(known, ..)| known == name) else { continue };
         if id == cluster.me {
@@ -207,7 +207,7 @@ fn drafts(
     change: impl Fn(&str) -> anyhow::Result<String>,
 ) -> Result<Vec<Draft>, Failure> {
     let draft = |file: &PathBuf| {
-        let before = tidegate_server::internal::read_utf8(file).context("it cannot be read")?;
+        let before = tidegate_server::config::read_utf8(file).context("it cannot be read")?;
         let text = change(&before)?;
         config::read_text(file, &text, environment, &Default::default()).context("the result would be invalid")?;
         anyhow::Ok(Draft { file: file.clone(), text: (text != before).then_some(text) })

@@ -216,7 +216,7 @@ fn say(text: &str) -> Result<(), Failure> {
 
 /// The `Authorization` header for the token in a file.
 pub(super) fn bearer(file: &Path) -> Result<String, Failure> {
-    let token = tidegate_server::internal::read_utf8(file)
+    let token = tidegate_server::config::read_utf8(file)
         .with_context(|| {
             format!(
                 "{} cannot be read; use --token-file to name a file whose first line is an administration token",

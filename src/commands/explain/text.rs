@@ -4,8 +4,7 @@
 
 use crate::say::Lang;
 use std::fmt::Write as _;
-use tidegate_core::explain::{Answer, Changed, Explanation, SeatSaid, Story, Why};
-use tidegate_core::internal::LevelsSeen;
+use tidegate_core::explain::{Answer, Changed, Explanation, LevelsSeen, SeatSaid, Story, Why};
 use tidegate_matcher::market::Change;
 use tidegate_model::output::Rescind;
 use tidegate_model::record::{Exit, Face, Terms};

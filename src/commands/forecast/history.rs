@@ -12,10 +12,10 @@ use std::path::PathBuf;
 use tidegate_exchange::history::History;
 use tidegate_exchange::{ContactHistory, Kind};
 use tidegate_sim::calibrate;
-use tidegate_sim::internal::Latest;
-use tidegate_workforce::internal::forecast::{KEPT_DAYS, contact_series, describe_log, interval_series};
+use tidegate_sim::calibrate::Latest;
+use tidegate_workforce::forecast::shared::{KEPT_DAYS, contact_series, describe_log, interval_series};
 
-pub use tidegate_workforce::internal::forecast::{Descriptions, Queues, keep_live};
+pub use tidegate_workforce::forecast::shared::{Descriptions, Queues, keep_live};
 
 /// What was read.
 #[derive(Default)]

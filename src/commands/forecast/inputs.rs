@@ -10,9 +10,9 @@ use tidegate_exchange::problem::Problem;
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::forecast::answer::Moments;
 use tidegate_sim::forecast::core::Events;
-use tidegate_workforce::internal::forecast::{EVENT_COLUMNS, events_of};
+use tidegate_workforce::forecast::shared::{EVENT_COLUMNS, events_of};
 
-pub use tidegate_workforce::internal::forecast::{add_holidays, incident_note, irregular_days, level_notes};
+pub use tidegate_workforce::forecast::shared::{add_holidays, incident_note, irregular_days, level_notes};
 
 /// Reads a table of special days, written the same way as the history.
 pub fn read_events(path: &Path, like: &IntervalFile, map: &[(String, String)], lang: Lang) -> Result<Events, Failure> {

@@ -25,6 +25,7 @@ use std::io::{BufWriter, Write};
 use std::path::{Path, PathBuf};
 use tidegate_exchange::moment::Zone;
 use tidegate_model::QueueName;
+use tidegate_sim::calibrate::read::queue_by_number;
 use tidegate_sim::calibrate::{At, DayNumber};
 use tidegate_sim::forecast::ahead::{Ahead, AheadError, Question};
 use tidegate_sim::forecast::aht::AhtModel;
@@ -32,10 +33,9 @@ use tidegate_sim::forecast::answer::Moments;
 use tidegate_sim::forecast::core::Events;
 use tidegate_sim::forecast::holidays::Calendar;
 use tidegate_sim::forecast::series::{MAX_DAYS, Series, SeriesError, write_paths, written};
-use tidegate_sim::internal::queue_by_number;
 use tidegate_sim::kernel::Streams;
 use tidegate_sim::scenario::Scenario;
-use tidegate_workforce::internal::forecast::{Forecasted, Judged, Volumes, forecast_csv, judged};
+use tidegate_workforce::forecast::shared::{Forecasted, Judged, Volumes, forecast_csv, judged};
 
 const FROM_HELP: &str = "Input dialect: generic, genesys, calabrio, iex, connect, connect-history or forecast; detected from the \
     first row by default. With --at: the first day, such as 2026-09-01, or an RFC 3339 time";

@@ -21,7 +21,7 @@ use tidegate_exchange::intake::Reading;
 use tidegate_exchange::table::{Options, Source};
 use tidegate_history::{Interval, boundaries};
 use tidegate_model::{Millis, TenantId, Timestamp};
-use tidegate_workforce::internal::forecast::{Counts, Input, interval_file, interval_series};
+use tidegate_workforce::forecast::shared::{Counts, Input, interval_file, interval_series};
 
 const INTERVAL_MINUTES: u32 = 30;
 const DAY_MINUTES: u32 = 1_440;

@@ -3,7 +3,7 @@
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 use std::collections::BTreeMap;
-use tidegate_history::internal::ALL_OUTCOMES;
+use tidegate_history::ALL_OUTCOMES;
 use tidegate_model::name::{symbol, written_symbol};
 use tidegate_model::output::{About, HandOverReason, Item, Progress};
 use tidegate_model::record::{ContactRecord, Direction, Exit};

@@ -22,12 +22,11 @@ use options::Terms;
 use serde::Serialize;
 use std::io::Write;
 use std::path::Path;
-use tidegate_plan::internal::{Requirement, Rostered, read_shifts, solve_by_agent};
 use tidegate_plan::solve::{Solution, SolveError};
-use tidegate_plan::{PlanError, Planner, Stage, Standing};
+use tidegate_plan::{PlanError, Planner, Requirement, Rostered, Stage, Standing, read_shifts, solve_by_agent};
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::floor::Setup;
-use tidegate_sim::internal::campaigns::CampaignReport;
+use tidegate_sim::run::CampaignReport;
 use tidegate_sim::scenario::{Scenario, fault_at};
 
 /// What the command answers.

@@ -7,9 +7,9 @@ use crate::failure::Failure;
 use crate::say::Lang;
 use anyhow::anyhow;
 use std::path::Path;
-use tidegate_plan::internal::{PATTERN_COLUMNS, Rostering, read_people};
 use tidegate_plan::roster::CONTRACT_COLUMNS;
 use tidegate_plan::solve::Options;
+use tidegate_plan::{PATTERN_COLUMNS, Rostering, read_people};
 use tidegate_sim::scenario::{PEOPLE_MAX, Scenario};
 
 /// What the command is told.

@@ -8,7 +8,7 @@ use crate::say::Lang;
 use anyhow::{Context, anyhow};
 use std::io::Write;
 use std::path::Path;
-use tidegate_exchange::internal::workbook::{self, Cell, Chart, GridRow, Sheet};
+use tidegate_exchange::book::{Cell, Chart, GridRow, Sheet};
 use tidegate_exchange::moment::Moment;
 use tidegate_plan::exchange::NoMoment;
 use tidegate_plan::solve::Solution;
@@ -74,7 +74,7 @@ pub fn tables(scenario: &Scenario, solution: &Solution, start: Moment, lang: Lan
         intervals,
         table(lang.say("Plan shifts", "方案（班次）"), &[group, from, until, lang.say("agents", "人数")], shifts.collect()),
         table(lang.say("Plan roster", "方案（班表）"), &[lang.say("agent", "坐席"), group, from, until], roster.collect()),
-        workbook::grid(lang.say("Plan grid", "方案（排班表）"), clock(0).date(), last, &people, lang.language()),
+        tidegate_exchange::book::grid(lang.say("Plan grid", "方案（排班表）"), clock(0).date(), last, &people, lang.language()),
     ]
 }
 
@@ -102,7 +102,7 @@ fn start(scenario: &Scenario) -> Result<Moment, Failure> {
 /// Writes the plan as a workbook of its own.
 pub fn write(path: &Path, scenario: &Scenario, solution: &Solution, lang: Lang) -> Result<(), Failure> {
     let unwritten = || format!("{} cannot be written", path.display());
-    let bytes = workbook::write(&tables(scenario, solution, start(scenario)?, lang)).with_context(unwritten)?;
+    let bytes = tidegate_exchange::book::write(&tables(scenario, solution, start(scenario)?, lang)).with_context(unwritten)?;
     let beside = Beside::new(path)?;
     beside.create()?.write_all(&bytes).with_context(unwritten)?;
     beside.take_place()?;

@@ -17,10 +17,9 @@ use std::path::Path;
 use tidegate_exchange::columns::write_table;
 use tidegate_exchange::roster::Defaults;
 use tidegate_plan::exchange::{NoMoment, ROSTER_COLUMNS, RosterFaults, calendar, read_roster, roster_day, rules, write_roster};
-use tidegate_plan::internal::{counted_hours, evaluate, evaluated_scenario, read_shifts, roster_of, violations};
 use tidegate_plan::roster::{Checks, Repaired, Roster, Scored};
 use tidegate_plan::solve::{Options, Solution};
-use tidegate_plan::{Planner, Staffing};
+use tidegate_plan::{Planner, Staffing, counted_hours, evaluate, evaluated_scenario, read_shifts, roster_of, violations};
 use tidegate_sim::floor::Setup;
 use tidegate_sim::scenario::Scenario;
 

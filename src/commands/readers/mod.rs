@@ -6,7 +6,7 @@ mod progress;
 mod refusal;
 
 pub use progress::Readers;
-pub use tidegate_workforce::internal::forecast::Input;
+pub use tidegate_workforce::forecast::shared::Input;
 
 use crate::cli::reading::{AgentStates, CallLog, IntervalFile, RecordFormat};
 use crate::failure::Failure;
@@ -25,7 +25,7 @@ use tidegate_exchange::{Kind, calls, intervals, roster, states};
 use tidegate_plan::exchange::ROSTER_BYTES_MAX;
 use tidegate_sim::calibrate::machines::Watch;
 use tidegate_sim::calibrate::read::{self, Limits, ReadReport};
-use tidegate_workforce::internal::forecast::{INVALID_SHARE_MAX, kind_of};
+use tidegate_workforce::forecast::shared::{INVALID_SHARE_MAX, kind_of};
 
 /// Opens a file. A pipe is copied first, because a table is read from its beginning more than once.
 fn opened(path: &Path) -> Result<File, Failure> {

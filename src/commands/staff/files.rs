@@ -8,7 +8,7 @@ use crate::say::Lang;
 use anyhow::Context;
 use std::io::Write;
 use std::path::Path;
-use tidegate_workforce::internal::forecast::{Cell, View, xlsx};
+use tidegate_workforce::forecast::shared::{Cell, View, xlsx};
 
 #[derive(Clone, Copy, Debug)]
 pub enum Format {

@@ -22,18 +22,18 @@ use std::path::PathBuf;
 use tidegate_exchange::intervals::UNDATED;
 use tidegate_exchange::row::IntervalRow;
 use tidegate_exchange::{Channel, Kind};
-use tidegate_plan::OpeningHours;
 use tidegate_plan::backtest::BacktestError;
-use tidegate_plan::internal::{FittedLog, Work, staff_described, staff_log};
 use tidegate_plan::staff::{self, Deferred, Interval, Method, Options, StaffError, Staffed};
+use tidegate_plan::staff::{staff_described, staff_log};
+use tidegate_plan::{FittedLog, OpeningHours, Work};
 use tidegate_sim::calibrate::read::Sink;
-use tidegate_sim::calibrate::{Calibration, DayNumber, History, Tally, calibrate};
+use tidegate_sim::calibrate::{Calibration, DayNumber, History, Latest, Tally, calibrate};
 use tidegate_sim::erlang::units::Goal;
-use tidegate_sim::internal::Latest;
 use tidegate_sim::kernel::Streams;
-use tidegate_workforce::internal::forecast::{self as shared, View, staff_intervals, staff_refusal};
+use tidegate_workforce::forecast::shared;
+use tidegate_workforce::forecast::shared::{View, staff_intervals, staff_refusal};
 
-pub(super) use tidegate_workforce::internal::forecast::channel_of;
+pub(super) use tidegate_workforce::forecast::shared::channel_of;
 
 /// `tidegate staff`.
 #[derive(Debug, Args)]

@@ -12,7 +12,7 @@ use tidegate_report::picture::{Day, Extreme, Line, Look};
 use tidegate_report::words::Words;
 use tidegate_sim::run::Figure;
 use tidegate_sim::scenario::ClockTime;
-use tidegate_workforce::internal::forecast::{Cell, View};
+use tidegate_workforce::forecast::shared::{Cell, View};
 
 /// With more days and queues than this, only the busiest have a chart.
 const CHARTS_MAX: usize = 14;

@@ -11,9 +11,8 @@ use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
-use tidegate_ai::Faqs;
-use tidegate_ai::internal::{Answerer, Answering, Audience, FaqAnswer, Finding, Matching};
 use tidegate_ai::mind::Question;
+use tidegate_ai::{Answerer, Answering, Audience, FaqAnswer, Faqs, Finding, Matching};
 use tidegate_answers::answer::Answers;
 use tidegate_answers::faq::{Entry, Faq};
 use tidegate_harness::skip;
@@ -105,7 +104,7 @@ async fn compare(name: &str, model: &str, set: &Set) -> (Measured, Measured) {
     let mut answerer = set.answerer();
     let by_words = measure(&format!("{name}, words"), &answerer, set).await;
     let settings = json!({ "address": address.trim(), "model": model, "timeout_s": 120 });
-    answerer.embedder = Some(Arc::new(tidegate_server::internal::embedder(settings).expect("the server has started")));
+    answerer.embedder = Some(Arc::new(tidegate_server::config::embedder(settings).expect("the server has started")));
     answerer.prepare().await.expect("the FAQ is embedded");
     (by_words, measure(&format!("{name}, {model}"), &answerer, set).await)
 }
@@ -154,7 +153,7 @@ async fn a_multilingual_model_answers_more_of_a_chinese_set() {
     // The example server shares no code with the built-in encoder.
     let data = tempfile::tempdir().expect("a directory");
     tidegate(["answers", "install-model", data.path().to_str().expect("UTF-8")]).ends(0, &[]);
-    let embedder = tidegate_server::internal::embedder_in(data.path(), Default::default()).expect("a model");
+    let embedder = tidegate_ai_agents::embedder_in(data.path(), Default::default()).expect("a model");
     let answerer = Answerer { embedder: Some(Arc::new(embedder)), ..set.answerer() };
     answerer.prepare().await.expect("the FAQ is embedded");
     let built_in = measure("BQ, built in", &answerer, &set).await;

@@ -8,7 +8,7 @@ use crate::serve::configured::Site;
 use crate::serve::workplace::{ok, text};
 use crate::support::node::{PATIENCE, signal};
 use serde_json::{Value, json};
-use tidegate_exchange::internal::workbook::{self, Cell, Sheet};
+use tidegate_exchange::book::{Cell, Sheet};
 use tidegate_harness::http::Request;
 
 pub(super) fn settings(name: &str) -> Value {
@@ -107,7 +107,7 @@ fn lists_are_read_as_people_save_them() {
     let rows = vec![vec![Cell::Text("Wei".into()), Cell::Count(13_800_138_000.0)]];
     let sheet = Sheet { title: vec!["May".into()], ..Sheet::new("List", &["Name", "Mobile No."], rows) };
     let mut files = vec![
-        workbook::write(&[sheet]).expect("a workbook"),
+        tidegate_exchange::book::write(&[sheet]).expect("a workbook"),
         "\u{feff}name\tphone\r\nWei\t13800138000\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect(),
         // 姓名,手机号 and 张三 in GBK.
         b"\xd0\xd5\xc3\xfb,\xca\xd6\xbb\xfa\xba\xc5\n\xd5\xc5\xc8\xfd,13800138000\n".into(),

@@ -7,8 +7,10 @@
 use axum::body::Bytes;
 use std::collections::BTreeMap;
 use std::path::Path;
-use tidegate_email::internal::AccountMail;
+use tidegate_email::AccountMail;
+use tidegate_model::behaviour::{BehaviourId, Step};
 use tidegate_model::call::{Call, CallEvent};
+use tidegate_model::campaign::{AttemptAct, AttemptKey, AttemptResult, CampaignAct, CampaignId, Mode, Pacing};
 use tidegate_model::codec::{self, CodecError};
 use tidegate_model::file::{FileHash, FileRef};
 use tidegate_model::identity::{Evidence, Witness};
@@ -16,8 +18,6 @@ use tidegate_model::input::{
     Admin, Closing, ContactRequest, EffectOutcome, EffectResult, EffectResults, FirstOwner, Inbound, InboundAct, Input, MoveAct,
     SeatAct, SeatInput, TransferTo,
 };
-use tidegate_model::internal::behaviour::{BehaviourId, Step};
-use tidegate_model::internal::campaign::{AttemptAct, AttemptKey, AttemptResult, CampaignAct, CampaignId, Mode, Pacing};
 use tidegate_model::limits::Limits;
 use tidegate_model::mail::{Mail, Origin};
 use tidegate_model::output::{About, CustomerChange, Gravity, HandOver, HandOverReason, Role};

@@ -16,7 +16,8 @@ use crate::support::postgres::Postgres;
 use crate::support::sip::until;
 use crate::support::tool_shop::KEY;
 use serde_json::{Value, json};
-use tidegate_feature::internal::kinds::{self, Export, Kind, Layout, OnErase, Retention, Scope};
+use tidegate_feature::kinds;
+use tidegate_feature::kinds::{Export, Kind, Layout, OnErase, Retention, Scope};
 
 const SOURCE: &str = "s1a";
 const TARGET: &str = "s2a";

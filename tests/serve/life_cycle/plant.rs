@@ -11,7 +11,8 @@ use serde_json::{Value, json};
 use tidegate_channels::auth::sign_identity;
 use tidegate_channels::client::{DeskEvent, NewVisitor, WebClient, open_session};
 use tidegate_channels::{Key, KeyRing};
-use tidegate_feature::internal::kinds::{self, Export, Kind, Retention, Scope};
+use tidegate_feature::kinds;
+use tidegate_feature::kinds::{Export, Kind, Retention, Scope};
 
 pub(crate) const POLICY: &str = "name = 'plain'
 default_queue = 'people'

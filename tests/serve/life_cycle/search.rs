@@ -13,8 +13,8 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::fs;
 use std::time::{Duration, Instant};
-use tidegate_feature::internal::inflate;
-use tidegate_feature::internal::kinds::{self, File, Kind, Owner, Scope};
+use tidegate_feature::kinds::{File, Kind, Owner, Scope};
+use tidegate_feature::{inflate, kinds};
 use tidegate_model::TenantId;
 use tidegate_router::documents::Documents;
 use tidegate_router::replicated::Name;
@@ -99,7 +99,7 @@ impl Scene {
                 fs::copy(self.stand.path(node).join(&path), copy.path().join(&path))?;
             }
         }
-        Ok(json!(tidegate_server::internal::read_verdicts(copy.path())?).to_string())
+        Ok(json!(tidegate_server::data_dir::read_verdicts(copy.path())?).to_string())
     }
 
     /// None while the history is behind. It is empty once the tenant is deleted.

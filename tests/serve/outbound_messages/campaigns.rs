@@ -8,8 +8,8 @@ use crate::serve::wechat::{Platform, SECRETS, account};
 use crate::support::mail::eventually;
 use crate::support::node::Node;
 use serde_json::{Value, json};
-use tidegate_channels::internal::{Keyword, MessageKind, fill_placeholders};
 use tidegate_channels::wechat::crypto::Key;
+use tidegate_channels::{Keyword, MessageKind, fill_placeholders};
 
 /// The only contact goes to an agent, whose desk gets the campaign's message, and who records an opt-out. Gives its conversation.
 async fn take_reply(node: &Node, wording: &str) -> String {

@@ -129,7 +129,7 @@ fn init_and_join_write_shards_and_edges() {
     }
     let shards = |file: &str| {
         let checked = tidegate_server::config::read_with(file.as_ref(), &Default::default()).expect("valid");
-        let nodes = tidegate_server::internal::listed_nodes(&checked.cluster.expect("a cluster"));
+        let nodes = checked.cluster.expect("a cluster").listed_nodes();
         nodes.into_iter().map(|(_, _, shard)| shard.unwrap_or(0)).collect::<Vec<_>>()
     };
     assert_eq!(shards(&format!("{dir}/node3.toml")), [1, 1, 2, 2, 0]);

@@ -9,7 +9,7 @@ use crate::support::sip::until;
 use serde_json::{Value, json};
 use std::fs;
 use tidegate_harness::http::Request;
-use tidegate_workforce::internal::{Access, operations};
+use tidegate_workforce::{Access, operations};
 
 #[test]
 fn every_operation_admits_its_roles_and_is_audited() {

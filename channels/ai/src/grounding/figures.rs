@@ -1,6 +1,6 @@
 //! The figures of a text, whether in digits, Chinese numerals or English words, each with its unit where that is a common one.
 
-use tidegate_answers::internal::form::in_digits;
+use tidegate_answers::form::in_digits;
 use tidegate_answers::text::{is_han, plain};
 
 const MONEY: &str = "元|块|美元|英镑|欧元|yuan|rmb|pound|dollar|euro|usd|gbp|eur";

@@ -6,9 +6,9 @@ mod figures;
 
 use figures::figures;
 use std::collections::BTreeSet;
-use tidegate_answers::internal::wants_person;
+use tidegate_answers::signals::wants_person;
 use tidegate_answers::text::{is_han, plain};
-use tidegate_model_client::internal::links;
+use tidegate_model_client::written::links;
 
 /// Words from which greetings, thanks, apologies and offers of more help are made, but no promise.
 const COURTESY_WORDS: &str = "a about additional again am and any anything apologies apologise apologize are ask asking assist \

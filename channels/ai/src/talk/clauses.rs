@@ -1,6 +1,6 @@
 //! Finds what a message says besides a request or a code, such as an order number, so that it is not lost.
 
-use tidegate_answers::internal::{Act, Formula, asks, has_question_word, has_subject};
+use tidegate_answers::{Act, Formula, asks, has_question_word, has_subject};
 
 /// The most English words, and Chinese characters, of a phrase such as "I think the order number is".
 const INTRODUCTION: (usize, usize) = (6, 9);

@@ -1,10 +1,10 @@
 //! [`Message`]: what a customer has sent, and whether it is their own words.
 
 use crate::choices::Chosen;
-use tidegate_answers::internal::form::after_marker;
+use tidegate_answers::form::after_marker;
 use tidegate_answers::signals::{Mood, Signals, Topic};
 use tidegate_model::file::FileHash;
-use tidegate_model::internal::{Fact, FactKind};
+use tidegate_model::{Fact, FactKind};
 
 /// Begins what a channel writes for a click on the account's own menu.
 const MENU_CLICK: &str = "[菜单 menu]";

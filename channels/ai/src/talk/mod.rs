@@ -36,14 +36,13 @@ use status::{Status, TurnKind};
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use tidegate_answers::dialogue::{Dialogue, Patience, Reason, Turn, handed_over};
-use tidegate_answers::internal::form::{Event, after_marker};
-use tidegate_answers::internal::{Formula, Steering};
+use tidegate_answers::form::{Event, after_marker};
 use tidegate_answers::signals::Language;
+use tidegate_answers::{Formula, Steering};
 use tidegate_model::call::CallEvent;
-use tidegate_model::internal::{Fact, FactKind, is_voice_message};
 use tidegate_model::output::{About, HandOverReason, Item, Wake};
 use tidegate_model::port::TranscriptItem;
-use tidegate_model::{ClaimId, Millis, QueueName, SeatId, Timestamp};
+use tidegate_model::{ClaimId, Fact, FactKind, Millis, QueueName, SeatId, Timestamp, is_voice_message};
 use visitor::Visitor;
 use voice::Transcription;
 

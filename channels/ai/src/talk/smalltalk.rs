@@ -8,7 +8,7 @@ use crate::jobs::Job;
 use crate::mind::Speaker;
 use serde_json::json;
 use tidegate_answers::dialogue::Turn;
-use tidegate_answers::internal::{ANYTHING_ELSE, Formula, GOODBYE, HOW_CAN_I_HELP};
+use tidegate_answers::{ANYTHING_ELSE, Formula, GOODBYE, HOW_CAN_I_HELP};
 use tidegate_model::output::HandOver;
 
 const IS_IT_SOLVED: [&str; 2] = ["Is your problem solved?", "请问您的问题解决了吗？"];

@@ -5,7 +5,7 @@ use super::status::TurnKind;
 use super::{Deed, Talk, fitting};
 use crate::choices::Choices;
 use tidegate_answers::dialogue::{Dialogue, LABELS, Reason, Turn};
-use tidegate_answers::internal::form::State;
+use tidegate_answers::form::State;
 use tidegate_answers::signals::Language;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::limits::BODY_BYTES_MAX;

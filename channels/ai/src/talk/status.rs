@@ -3,7 +3,7 @@
 use super::{Deed, Talk};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use tidegate_answers::internal::{ANYTHING_ELSE, GOODBYE, HOW_CAN_I_HELP, NO_ANSWER};
+use tidegate_answers::{ANYTHING_ELSE, GOODBYE, HOW_CAN_I_HELP, NO_ANSWER};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::output::HandOver;
 use tidegate_model::port::TranscriptItem;

@@ -13,9 +13,10 @@ use crate::mind::{Modes, Question, Speaker};
 use crate::services::Note;
 use serde_json::{Map, Value, json};
 use tidegate_answers::dialogue::{Found, Mode, NOT_SURE, Reason, Turn};
-use tidegate_answers::internal::form::Event;
-use tidegate_answers::internal::{Act, Action, DID_YOU_MEAN, Formula, Steering, has_question_word};
+use tidegate_answers::faq::Action;
+use tidegate_answers::form::Event;
 use tidegate_answers::signals::{Signals, Topic};
+use tidegate_answers::{Act, DID_YOU_MEAN, Formula, Steering, has_question_word};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::output::{HandOver, HandOverReason};
 

@@ -6,7 +6,7 @@ use super::{Asked, Content, Talk, Wants};
 use crate::jobs::Job;
 use crate::mind::Speaker;
 use std::time::Duration;
-use tidegate_model::internal::VoiceTranscript;
+use tidegate_model::VoiceTranscript;
 use tidegate_model::port::TranscriptItem;
 
 /// A provider's own transcript is a message that follows the file.
@@ -72,7 +72,7 @@ mod tests {
     use crate::talk::Deed;
     use std::future::ready;
     use std::sync::Arc;
-    use tidegate_answers::internal::form::Forms;
+    use tidegate_answers::form::Forms;
     use tidegate_model::annotation::Annotation;
     use tidegate_model::file::{FileHash, FileRef};
     use tidegate_model::output::Item;

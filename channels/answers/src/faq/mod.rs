@@ -16,8 +16,9 @@ mod csv;
 mod shape;
 mod toml;
 
+pub use action::{Action, actions, add_entries};
+
 use crate::text::plain;
-use action::Action;
 use encoding_rs::{GB18030, UTF_8};
 use std::borrow::Cow;
 use std::collections::BTreeMap;

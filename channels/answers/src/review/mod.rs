@@ -18,6 +18,7 @@ pub(crate) mod coaching;
 mod figures;
 pub mod rules;
 
+pub use coaching::{Coaching, coaching};
 pub use figures::{Figures, RuleFigures};
 pub use rules::{RuleError, Severity};
 

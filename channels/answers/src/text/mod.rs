@@ -24,7 +24,7 @@ fn simplified() -> &'static [u16] {
     static TABLE: OnceLock<Vec<u16>> = OnceLock::new();
     TABLE.get_or_init(|| {
         let mut table: Vec<u16> = (HAN_FIRST..=HAN_LAST).map(|code| code as u16).collect();
-        for (from, to) in tidegate_model::internal::chinese_variants() {
+        for (from, to) in tidegate_model::chinese::chinese_variants() {
             if let Some(slot) = u32::from(from).checked_sub(HAN_FIRST).and_then(|place| table.get_mut(place as usize)) {
                 *slot = u32::from(to) as u16;
             }

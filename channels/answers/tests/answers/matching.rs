@@ -2,10 +2,8 @@
 
 use std::sync::Arc;
 use tidegate_answers::answer::Answers;
-use tidegate_answers::faq::{Faq, Format};
-use tidegate_answers::internal::{
-    Action, Document, Meanings, PassageIndex, Splitter, Thresholds, Vector, entries, match_entries, other_matters,
-};
+use tidegate_answers::faq::{Action, Faq, Format};
+use tidegate_answers::{Document, Meanings, PassageIndex, Splitter, Thresholds, Vector, entries, match_entries, other_matters};
 
 fn learnt(text: &str, format: Format) -> Arc<Answers> {
     Arc::new(Answers::new(Faq::read(text.as_bytes(), format).expect("a FAQ").0))

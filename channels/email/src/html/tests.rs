@@ -1,7 +1,6 @@
 //! What a reader of the sender's mail sees is what both views say. Expected values follow the HTML and CSS standards.
 
-use crate::internal::{sanitised, sanitised_mail};
-use crate::sanitise::sanitise;
+use crate::sanitise::{sanitise, sanitised, sanitised_mail};
 use crate::{Message, Quoting};
 
 fn mail(html: &str) -> Message {

@@ -10,6 +10,7 @@ mod fault;
 mod request;
 mod setup;
 
+pub use embed::embed;
 pub use fault::{Fault, NoAnswer};
 pub use setup::{Key, Phases, Provider, Setup, SetupError};
 
@@ -24,6 +25,7 @@ use parking_lot::Mutex;
 use request::{Body, Endpoint};
 use std::collections::BTreeMap;
 use std::time::Duration;
+use tidegate_http::Egress;
 use tidegate_http::client as http;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
@@ -238,11 +240,13 @@ impl Client {
         self.complete(&|endpoint| endpoint.chat_body(&messages, &serde_json::Value::Null), None).await
     }
 
-    pub(crate) fn refuses_tools(&self) -> bool {
+    /// Whether every provider has been found to take no tools.
+    pub fn refuses_tools(&self) -> bool {
         self.peers.iter().all(|peer| peer.endpoint.refuses_tools())
     }
 
-    pub(crate) fn last_reason(&self) -> Option<String> {
+    /// The provider's own reason for the latest error: at most 200 characters, without the key or passages of the request.
+    pub fn last_reason(&self) -> Option<String> {
         self.peers.iter().find_map(|peer| peer.endpoint.last_reason.lock().clone())
     }
 
@@ -468,4 +472,12 @@ impl Speaking<'_> {
             }
         }
     }
+}
+
+/// As [`Client::new`], and it connects only where `egress` allows.
+///
+/// # Errors
+/// [`SetupError`].
+pub fn client_within(setup: Setup, egress: Egress) -> Result<Client, SetupError> {
+    Client::within(setup, egress)
 }

@@ -12,6 +12,7 @@ mod slots;
 
 pub use breaker::{Breaker, FAILURES_MAX};
 pub use budget::{Budget, Full, PerMinute, Reserved};
+pub use limit::AdaptiveLimit;
 pub use pace::{KEPT, KNOWN_MIN, Pace};
 pub use slots::Slots;
 

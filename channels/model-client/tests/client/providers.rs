@@ -6,8 +6,8 @@ use serde_json::json;
 use std::time::Duration;
 use tidegate_model_client::assist::{Line, Source, suggest};
 use tidegate_model_client::client::{Client, Fault, NoAnswer};
-use tidegate_model_client::internal::{last_reason, propose, refuses_tools};
 use tidegate_model_client::standin::{Play, Standin};
+use tidegate_model_client::talk::propose;
 use tidegate_model_client::tools::Toolbox;
 use tidegate_model_client::written::Outward;
 
@@ -61,7 +61,7 @@ async fn a_server_that_refuses_tools_is_asked_without_them_for_a_while() {
         }
         assert_eq!(had_tools(&mock), [true, false, false, true], "{message}");
         assert!(mock.seen().iter().all(|request| request["model"] == "any"));
-        assert_eq!(last_reason(&client).as_deref(), Some(message));
+        assert_eq!(client.last_reason().as_deref(), Some(message));
     }
 }
 
@@ -87,7 +87,7 @@ async fn another_refusal_does_not_turn_tools_off() {
         assert_eq!(is_answered(&client).await, Ok(true));
     }
     assert_eq!(had_tools(&mock), [true, false, true, true, false]);
-    assert!(!refuses_tools(&client));
+    assert!(!client.refuses_tools());
 }
 
 #[tokio::test(start_paused = true)]

@@ -12,6 +12,11 @@ pub mod pusher;
 pub mod script;
 pub mod world;
 
+#[cfg(feature = "client")]
+pub use controls::MenuTaps;
+#[cfg(feature = "client")]
+pub use controls::WorldControls;
+
 use super::crypto::Key;
 use crate::auth::Clock;
 use crate::provider::http::Caller;

@@ -16,9 +16,8 @@ use std::time::Duration;
 use tidegate_media::{LegId, Link, Play};
 use tidegate_model::call::{CallAgent, CallEvent};
 use tidegate_model::input::SeatAct;
-use tidegate_model::internal::CallDirection;
 use tidegate_model::output::{HandOver, Item, Role};
-use tidegate_model::{ClassName, QueueName, ReasonName, SeatId};
+use tidegate_model::{CallDirection, ClassName, QueueName, ReasonName, SeatId};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 

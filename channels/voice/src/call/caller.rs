@@ -7,7 +7,7 @@ use crate::settings::{Choice, Overflow, Voicemail};
 use crate::{prompts, recording};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_channels::internal::OptOutBy;
+use tidegate_channels::OptOutBy;
 use tidegate_media::Play;
 use tidegate_model::input::{FirstOwner, InboundAct};
 use tidegate_model::output::{Item, Outcome, Refusal};

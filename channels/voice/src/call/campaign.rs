@@ -9,14 +9,14 @@ use crate::campaign::{Answerer, Clips, Greeting, Mode, Script};
 use crate::log::number;
 use serde_json::json;
 use std::time::Duration;
-use tidegate_channels::internal::OnMachine;
+use tidegate_channels::OnMachine;
 use tidegate_media::g711::Law;
 use tidegate_media::{LegId, Link};
 use tidegate_model::SeatId;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::call::CallEvent;
+use tidegate_model::campaign::{AttemptAct, AttemptResult, CONNECT_WITHIN};
 use tidegate_model::input::InboundAct;
-use tidegate_model::internal::campaign::{AttemptAct, AttemptResult, CONNECT_WITHIN};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep_until, timeout_at};
 

@@ -2,7 +2,8 @@
 
 use super::Call;
 use crate::settings::Language;
-use tidegate_channels::internal::{Markup, choice_labels, render_markdown};
+use tidegate_channels::item::choice_labels;
+use tidegate_channels::{Markup, render_markdown};
 use tidegate_model::SeatId;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::input::InboundAct;

@@ -9,7 +9,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_media::{LegId, Port, Room};
-use tidegate_model::internal::CallDirection;
+use tidegate_model::CallDirection;
 use tokio::time::Instant;
 
 /// A phone whose audio has stopped for this long is probed, and has twice as long to respond.

@@ -8,10 +8,9 @@ use crate::dialler::{Dialler, Route};
 use crate::sip;
 use std::time::Duration;
 use tidegate_media::{LegId, Link, Port};
-use tidegate_model::SeatId;
 use tidegate_model::call::CallEvent;
-use tidegate_model::internal::CallDirection;
-use tidegate_model::internal::campaign::AttemptAct;
+use tidegate_model::campaign::AttemptAct;
+use tidegate_model::{CallDirection, SeatId};
 use tokio::time::Instant;
 
 /// How long a customer's phone rings.

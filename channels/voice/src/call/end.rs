@@ -5,13 +5,12 @@ use super::caller::{Dialling, Phase, Stage};
 use super::connection::Failure;
 use super::{CUSTOMER, Call, Step};
 use crate::sweep;
-use tidegate_answers::internal::form::Ending;
+use tidegate_answers::form::Ending;
 use tidegate_model::call::CallEvent;
 use tidegate_model::input::{Closing, InboundAct, SeatAct};
-use tidegate_model::internal::{CallDirection, CallRecord};
 use tidegate_model::output::Item;
 use tidegate_model::task::{Task, TaskAction};
-use tidegate_model::{ReasonName, SeatId};
+use tidegate_model::{CallDirection, CallRecord, ReasonName, SeatId};
 
 /// How often a callback may find its number unavailable without using up an attempt. After that, the phone is probably switched off.
 const UNAVAILABLE_MAX: usize = 6;

@@ -5,7 +5,8 @@
 use super::{Call, Step};
 use serde_json::{Value, json};
 use std::time::Duration;
-use tidegate_answers::internal::form::{self, Ending};
+use tidegate_answers::form;
+use tidegate_answers::form::Ending;
 use tidegate_model::SeatId;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::call::CallEvent;

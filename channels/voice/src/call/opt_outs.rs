@@ -10,7 +10,7 @@ use crate::speech::Speech;
 use parking_lot::Mutex;
 use std::sync::{Arc, Once};
 use std::time::Duration;
-use tidegate_channels::internal::OptOutBy;
+use tidegate_channels::OptOutBy;
 use tidegate_media::Event;
 use tidegate_model::port::PortError;
 use tokio::runtime::Handle;

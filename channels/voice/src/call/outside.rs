@@ -14,11 +14,10 @@ use std::sync::Arc;
 use std::time::Duration;
 use tidegate_http::Problem;
 use tidegate_media::LegId;
-use tidegate_model::SeatId;
 use tidegate_model::call::{CallAgent, CallEvent};
-use tidegate_model::internal::CallDirection;
 use tidegate_model::output::Role;
 use tidegate_model::port::PortError;
+use tidegate_model::{CallDirection, SeatId};
 use tokio::time::Instant;
 
 const RINGING_MAX: Duration = Duration::from_secs(45);

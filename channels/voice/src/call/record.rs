@@ -6,7 +6,7 @@ use super::{CUSTOMER, Call, Step};
 use crate::lost::{OpenDialog, OpenLeg, Saver};
 use std::time::Duration;
 use tidegate_media::LegId;
-use tidegate_model::internal::CallRecord;
+use tidegate_model::CallRecord;
 
 /// A shorter call costs no write.
 const SAVED_AFTER: Duration = Duration::from_millis(500);

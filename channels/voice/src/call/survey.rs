@@ -7,12 +7,13 @@ use super::{Call, Step, choices};
 use crate::settings::Language;
 use serde_json::json;
 use std::time::{Duration, UNIX_EPOCH};
-use tidegate_answers::internal::form::{self, Context, Ending, Outcome, Prompt};
-use tidegate_channels::internal::{Markup, OptOutBy, render_markdown};
+use tidegate_answers::form;
+use tidegate_answers::form::{Context, Ending, Outcome, Prompt};
+use tidegate_channels::{Markup, OptOutBy, render_markdown};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::call::CallEvent;
+use tidegate_model::campaign::AttemptResult;
 use tidegate_model::input::InboundAct;
-use tidegate_model::internal::campaign::AttemptResult;
 use tidegate_model::{ClassName, QueueName, SeatId};
 use tokio::time::Instant;
 

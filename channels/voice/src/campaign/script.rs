@@ -5,8 +5,8 @@ use crate::line::Line;
 use crate::settings::Language;
 use serde::Deserialize;
 use std::sync::Arc;
-use tidegate_answers::internal::form::Form;
-use tidegate_channels::internal::{Audio, CallScript, NotStarted, OnMachine, OutboundAttempt, fill_placeholders};
+use tidegate_answers::form::Form;
+use tidegate_channels::{Audio, CallScript, NotStarted, OnMachine, OutboundAttempt, fill_placeholders};
 use tidegate_media::Clip;
 
 #[derive(Clone, Copy, PartialEq, Eq, Deserialize)]

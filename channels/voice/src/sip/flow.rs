@@ -63,7 +63,7 @@ impl Authorities {
     pub(super) fn client(&self) -> io::Result<rustls::ClientConfig> {
         let mut roots = rustls::RootCertStore::empty();
         roots.add_parsable_certificates(self.0.iter().cloned());
-        let builder = rustls::ClientConfig::builder_with_provider(tidegate_http::internal::tls_provider());
+        let builder = rustls::ClientConfig::builder_with_provider(tidegate_http::client::tls_provider());
         Ok(builder
             .with_safe_default_protocol_versions()
             .map_err(io::Error::other)?

@@ -12,8 +12,7 @@ use tidegate_http::Problem;
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::output::Outcome;
 use tidegate_model::port::PortError;
-use tidegate_people::internal::Removal;
-use tidegate_people::internal::SeatError;
+use tidegate_people::{Removal, SeatError};
 use tidegate_store::auth::{AdminGrant, Permission, Role};
 
 /// Why an agent was not enabled, disabled or removed.
@@ -103,8 +102,7 @@ impl Api {
         let Some(owner) = all.find(|one| {
             let number = |key: &str| one.settings.get(key).and_then(Value::as_u64);
             let count = number("seats").and_then(|count| count.try_into().ok()).unwrap_or(1);
-            one.source == "api"
-                && number("seat").is_some_and(|first| tidegate_model::internal::pool::has(SeatId(first), count, seat))
+            one.source == "api" && number("seat").is_some_and(|first| tidegate_model::pool::has(SeatId(first), count, seat))
         }) else {
             return Ok(());
         };

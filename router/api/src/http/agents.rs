@@ -15,7 +15,7 @@ use tidegate_model::TenantId;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::name::SkillName;
 use tidegate_model::policy::{Queue, Requirement};
-use tidegate_people::internal::{AgentKey, Error, LOGIN_PATTERN};
+use tidegate_people::{AgentKey, Error, LOGIN_PATTERN};
 use tidegate_store::auth::Permission;
 use utoipa::openapi::Ref;
 

@@ -287,9 +287,7 @@ async fn rows(
             n: status.n(),
             last_event_at_ms: status.last_event_at().0,
             waiting_since_ms: waiting_since.map(|since| since.0),
-            queued_at_ms: tidegate_node::internal::entered_at(api.node(tenant).live(), tenant, status.conversation())
-                .or(*waiting_since)
-                .map(|at| at.0),
+            queued_at_ms: api.node(tenant).live().entered_at(tenant, status.conversation()).or(*waiting_since).map(|at| at.0),
             overdue: *is_overdue,
             agent: agent.map(|seat| seat.0.to_string()),
             assignment: status.into(),

@@ -25,7 +25,7 @@ use std::time::Duration;
 use tidegate_http::Problem;
 use tidegate_model::mask::mask_text;
 use tidegate_model::port::DeskTokens;
-use tidegate_people::internal::RefusalLog;
+use tidegate_people::RefusalLog;
 use tidegate_store::audit::{Actor, Audit};
 use tidegate_store::auth::{AdminGrant, Permission, Tokens};
 use tokio::time::Instant;

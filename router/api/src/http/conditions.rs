@@ -5,7 +5,7 @@ use super::op::Op;
 use super::policy;
 use axum::http::HeaderMap;
 use tidegate_http::Problem;
-use tidegate_people::internal::{Precondition, Revision};
+use tidegate_people::{Precondition, Revision};
 
 /// A resource's revision, as HTTP writes it.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -283,10 +283,7 @@ async fn rows(
     let (api, with_attributes, mut kept) = (&asked.api, asked.api.shows_attributes(&asked.headers), Vec::new());
     for view in views {
         let (data, own_id) = match view.contact {
-            Some(open) => {
-                tidegate_node::internal::task_with_own_id(api.node(tenant), tenant, (view.conversation, open.contact), reference)
-                    .await
-            }
+            Some(open) => api.node(tenant).task_with_own_id(tenant, (view.conversation, open.contact), reference).await,
             None => (TaskData::None, None),
         };
         match data {
@@ -314,7 +311,10 @@ async fn rows(
         contact: view.contact.as_ref().map(|contact| Contact {
             external_id,
             // Queue positions follow the tenant's state, and may not know a new contact yet.
-            queued_at_ms: tidegate_node::internal::entered_at(api.node(tenant).live(), tenant, view.conversation)
+            queued_at_ms: api
+                .node(tenant)
+                .live()
+                .entered_at(tenant, view.conversation)
                 .or(contact.requested_at.filter(|_| matches!(contact.role, OwnerRole::Waiting | OwnerRole::Offered)))
                 .map(|at| at.0),
             ..contact_row(&view, contact, &names, data, statuses.get(&contact.contact))

@@ -8,8 +8,9 @@ use super::errors::to_problem;
 use super::op::Op;
 use super::{Api, idempotency, shape};
 use tidegate_http::Problem;
+use tidegate_identity::{Country, Identity};
 use tidegate_model::{CustomerId, TenantId};
-use tidegate_people::internal::{Country, Customer, Identity};
+use tidegate_people::Customer;
 
 /// How an id is to be read.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -19,20 +19,18 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
-use tidegate_feature::internal::kinds::{self, OnErase};
-use tidegate_history::Search;
-use tidegate_history::internal::{CallSearch, chat_sender, conversations_with_mail_from, list_calls};
+use tidegate_feature::kinds;
+use tidegate_feature::kinds::OnErase;
+use tidegate_history::{CallSearch, Search, chat_sender, conversations_with_mail_from, list_calls};
 use tidegate_http::Problem;
+use tidegate_identity::Identity;
 use tidegate_model::Timestamp;
 use tidegate_model::ids::{ConversationId, CustomerId, TenantId};
 use tidegate_model::output::CustomerChange;
 use tidegate_model::port::{BoxFuture, Ingress as _};
-use tidegate_node::internal::erase_conversation;
-use tidegate_node::node::{Erased, NodeHandle};
-use tidegate_people::internal::{Customer, ERASED_REASON, ErasurePlan, Error, Identity, Removal, announce};
-use tidegate_store::internal::customer_of;
-use tidegate_store::internal::is_record_key;
-use tidegate_store::keys::{EraseError, Whom};
+use tidegate_node::node::{Erased, NodeHandle, erase_conversation};
+use tidegate_people::{Customer, ERASED_REASON, ErasurePlan, Error, Removal, announce};
+use tidegate_store::keys::{EraseError, Whom, customer_of, is_record_key};
 use utoipa::ToSchema;
 
 /// Largest body here, in bytes.

@@ -4,7 +4,7 @@ use super::{AccessError, audit, checks, policy};
 use tidegate_http::Problem;
 use tidegate_model::Millis;
 use tidegate_node::node::CreateTenantError;
-use tidegate_people::internal::{Conflict, Error};
+use tidegate_people::{Conflict, Error};
 use tidegate_store::keys::EraseError;
 
 pub(super) fn to_problem(error: Error) -> Problem {

@@ -21,12 +21,12 @@ use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
-use tidegate_feature::internal::{Conditions, Declaration};
+use tidegate_feature::{Conditions, Declaration};
 use tidegate_http::Problem;
 use tidegate_model::TenantId;
 use tidegate_model::port::Ingress;
 use tidegate_node::node::IfActive;
-use tidegate_people::internal::Conflict;
+use tidegate_people::Conflict;
 use tidegate_store::auth::{AdminGrant, Permission};
 
 /// What a write changes.

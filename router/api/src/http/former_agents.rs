@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use tidegate_http::Problem;
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::{SeatId, TenantId};
-use tidegate_people::internal::{AgentKey, Removal};
+use tidegate_people::{AgentKey, Removal};
 use tidegate_store::auth::Permission;
 use utoipa::ToSchema;
 

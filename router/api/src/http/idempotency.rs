@@ -15,14 +15,14 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_http::Problem;
-use tidegate_identity::internal::{customer_id, digest, id_in};
+use tidegate_identity::{customer_id, digest, id_in};
 use tidegate_model::ids::{AccountId, CommandId, ConversationId, CustomerId, EventId, TenantId};
 use tidegate_model::time::Millis;
 use tidegate_store::auth::AdminGrant;
 use tokio::time::Instant;
 
 /// Longest key, in bytes.
-pub const KEY_BYTES_MAX: usize = tidegate_feature::internal::KEY_BYTES_MAX;
+pub const KEY_BYTES_MAX: usize = tidegate_feature::KEY_BYTES_MAX;
 /// Answers kept at once for one tenant's tokens, and for node-wide ones.
 pub const KEYS_MAX: usize = 4_096;
 /// How long an answer is kept.
@@ -301,7 +301,7 @@ impl Drop for Held {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tidegate_identity::internal::proof_id;
+    use tidegate_identity::proof_id;
     use tidegate_model::identity::Evidence;
 
     /// Golden values: ids live in logs, so no derivation may change unnoticed.

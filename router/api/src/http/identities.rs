@@ -132,7 +132,7 @@ pub(super) async fn prove(Path((tenant, conversation)): Path<(String, String)>, 
             AccountId::NONE => known(api, tenant, id).await?.0,
             account => account,
         };
-        let identity = tidegate_identity::internal::proof_id(tenant, by, &value);
+        let identity = tidegate_identity::proof_id(tenant, by, &value);
         decide(api, tenant, (account, id, key.event()), InboundAct::Prove { identity, by, witness: Witness::Platform }).await?;
         let (_, identities) = known(api, tenant, id).await?;
         Ok(Answer::of(StatusCode::OK, &identities))

@@ -2,9 +2,9 @@
 
 use super::{Api, RateLimits};
 use std::sync::Arc;
-use tidegate_feature::internal::{Job, JobMonitor, JobRunner};
+use tidegate_feature::{Job, JobMonitor, JobRunner};
 use tidegate_node::node::Cells;
-use tidegate_people::internal::RemoveFromServer;
+use tidegate_people::RemoveFromServer;
 use tidegate_store::auth::Admins;
 use tokio::sync::Notify;
 use utoipa::openapi::OpenApi;

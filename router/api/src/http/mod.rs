@@ -11,7 +11,7 @@ mod access;
 mod agents;
 mod assignments;
 pub(crate) mod audit;
-pub(crate) mod backups;
+pub mod backups;
 mod checks;
 mod conditions;
 mod conversations;
@@ -33,7 +33,7 @@ mod identities;
 pub(crate) mod jobs;
 pub(crate) mod mail_sign_in;
 pub(crate) mod mounted;
-pub(crate) mod moves;
+pub mod moves;
 mod names;
 mod op;
 mod operations;
@@ -47,7 +47,7 @@ mod request;
 mod roster;
 mod seats;
 mod shape;
-pub(crate) mod shards;
+pub mod shards;
 mod signin;
 mod status;
 mod stream;
@@ -60,30 +60,33 @@ mod transcripts;
 mod wall;
 mod webhooks;
 mod what_if;
-pub(crate) mod workplace;
+pub mod workplace;
 
 pub use access::AccessError;
 pub use audit::{Act, REFUSED_MAX, REFUSED_WINDOW, Security, audited_routes};
 pub use checks::QUERY_BYTES_MAX;
 pub use conversations::{ACT_BYTES_MAX, CUSTOMER_BYTES_MAX};
 pub use document::{openapi, openapi_text};
+pub use erase::{Erasure, Subject, erase_customer};
 pub use idempotency::{KEPT_FOR, KEY_BYTES_MAX, KEYS_MAX, customer_of};
+pub use jobs::{carry_out_deletions, notify_absent_agents, server_api};
 pub use json::{DEPTH_MAX, Fields, VALUES_MAX};
+pub use mail_sign_in::{MAIL_CALLBACK, MailAuthorization, MailSignIn, attach_mail_sign_in};
+pub use mounted::mount;
 pub use policy::POLICY_BYTES_MAX;
+pub use removals::{FeatureRecords, attach_feature_records, note_removal, repeat_removals};
 pub use roster::{PROFILE_BYTES_MAX, SKILLS_MAX, UNITS_MAX};
 pub use signin::{COOKIE, SIGN_IN_LIFE_S, SignIn};
 pub use stream::HEARTBEAT;
 pub use tidegate_http::Problem;
 pub use tidegate_http::pages::problem_markdown;
-#[doc(hidden)]
-pub use tidegate_people::internal::{SignInRules, TotpRule};
 pub use tidegate_people::rates::{RATED_MAX, Rate, RateLimits};
+pub use tidegate_people::{SignInRules, TotpRule};
 pub use tokens::DESK_LIFE_S_MAX;
 pub use wall::{PUSH as WALL_PUSH, VIEWERS_MAX as WALL_VIEWERS_MAX};
 pub use webhooks::WEBHOOK_BYTES_MAX;
-#[doc(hidden)]
 pub use what_if::{Forecaster, WhatIf, WhatIfError};
-#[doc(hidden)]
+pub use workplace::tool_and_form;
 pub use workplace::{ConfiguredAccount, FaqEntry, Workplace};
 
 pub(crate) use workplace::ai_replay;
@@ -99,11 +102,11 @@ use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-use tidegate_feature::internal::JobMonitor;
+use tidegate_feature::JobMonitor;
 use tidegate_http::fields as json;
 use tidegate_model::ids::TenantId;
 use tidegate_node::node::{Cells, NodeHandle};
-use tidegate_people::internal::Administration;
+use tidegate_people::Administration;
 use tidegate_store::auth::Admins;
 use tokio::sync::Notify;
 use tower_http::timeout::TimeoutLayer;
@@ -136,7 +139,7 @@ struct Inner {
     look_ahead: OnceLock<what_if::LookAhead>,
     mail_sign_in: OnceLock<Arc<dyn mail_sign_in::MailSignIn>>,
     knowledge: OnceLock<Arc<dyn knowledge::KnowledgeService>>,
-    mounted: parking_lot::Mutex<Vec<Arc<tidegate_feature::internal::Endpoint>>>,
+    mounted: parking_lot::Mutex<Vec<Arc<tidegate_feature::Endpoint>>>,
     features: OnceLock<Box<dyn removals::FeatureRecords>>,
     moves: OnceLock<Arc<dyn moves::TenantMoves>>,
     backups: OnceLock<Arc<dyn backups::Backups>>,
@@ -244,7 +247,8 @@ impl Api {
         self
     }
 
-    pub(crate) fn allow_drills(&self, tenant: TenantId, is_allowed: bool) {
+    /// Shows a tenant as marked for drills, or no longer.
+    pub fn allow_drills(&self, tenant: TenantId, is_allowed: bool) {
         let mut allowed = self.inner.drills_allowed.lock();
         allowed.remove(&tenant);
         allowed.extend(is_allowed.then_some(tenant));

@@ -16,7 +16,7 @@ use axum::response::Response;
 use axum::routing::{MethodFilter, MethodRouter, on};
 use axum::{Extension, Router};
 use std::sync::Arc;
-use tidegate_feature::internal::{self as feature, Access, Conditions, Endpoint, Reply};
+use tidegate_feature::{Access, Conditions, Endpoint, Reply};
 use tidegate_http::Problem;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_store::auth::{AdminGrant, Permission, Role};
@@ -161,7 +161,7 @@ async fn serve(
     let query = pairs(head.uri.query().unwrap_or_default())?;
     let body = checks::body(&head.headers, body, route.declared.body_bytes_max).await?;
     let header = |name: &str| head.headers.get(name).map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned());
-    let mut request = feature::Request::new(route.declared.name, tenant, body.to_vec());
+    let mut request = tidegate_feature::Request::new(route.declared.name, tenant, body.to_vec());
     request.params = parameters;
     request.query = query;
     request.accept_language = header("accept-language").unwrap_or_default();

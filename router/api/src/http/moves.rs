@@ -10,11 +10,10 @@ use axum::extract::Path;
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
-use tidegate_cluster::internal::Residence;
+use tidegate_cluster::Residence;
 use tidegate_http::Problem;
-use tidegate_model::internal::ShardId;
 use tidegate_model::port::BoxFuture;
-use tidegate_model::{CellId, Millis, TenantId};
+use tidegate_model::{CellId, Millis, ShardId, TenantId};
 use tidegate_store::auth::Permission;
 use utoipa::ToSchema;
 

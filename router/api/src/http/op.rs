@@ -7,7 +7,7 @@ use axum::handler::Handler;
 use axum::response::Response;
 use axum::routing::{MethodFilter, MethodRouter, on};
 use std::sync::Arc;
-use tidegate_feature::internal::{Access, Declaration, Declared, PathParameter};
+use tidegate_feature::{Access, Declaration, Declared, PathParameter};
 use tidegate_http::operation::Operation;
 use tidegate_model::port::BoxFuture;
 use tidegate_store::auth::Permission;

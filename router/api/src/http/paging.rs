@@ -10,8 +10,8 @@ use axum::http::{StatusCode, header};
 use axum::middleware::Next;
 use axum::response::Response;
 use serde_json::{Value, json};
-use tidegate_feature::internal::PAGE_ROWS_MAX;
-pub(super) use tidegate_feature::internal::Paging;
+use tidegate_feature::PAGE_ROWS_MAX;
+pub(super) use tidegate_feature::Paging;
 use tidegate_http::Problem;
 
 pub(super) const LIMIT: &str = "limit";

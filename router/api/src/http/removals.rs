@@ -6,7 +6,7 @@ use tidegate_core::tenant::AccessChange;
 use tidegate_http::Problem;
 use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::{ConversationId, CustomerId, SeatId, TenantId};
-use tidegate_people::internal::{AgentKey, ERASED_REASON, Removal};
+use tidegate_people::{AgentKey, ERASED_REASON, Removal};
 use tidegate_store::keys::Whom;
 
 /// The records that the server's features keep about people.

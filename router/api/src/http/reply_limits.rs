@@ -19,7 +19,7 @@ impl ReplyLimits {
         let found = node.query(tenant, |machine| {
             let queues = machine.policy().into_iter().flat_map(|policy| &policy.queues);
             let of_queues = queues.filter_map(|queue| Some((QueueName::of(&queue.name), queue.overdue_after?))).collect();
-            (of_queues, tidegate_core::internal::mail_accounts(machine))
+            (of_queues, tidegate_core::tenant::mail_accounts(machine))
         });
         let (of_queues, mailboxes) = found.await.map_err(|error| Problem::of_port(&error))?;
         let of_mail = node.policy_extras(tenant).await.map(|extras| extras.mail.targets.clone()).unwrap_or_default();

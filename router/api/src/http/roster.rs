@@ -20,9 +20,9 @@ use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, HashMap};
+use tidegate_cluster::RecordLock;
 use tidegate_core::tenant::{ACCOUNT_REMOVAL, AccessChange, SeatAccess};
 use tidegate_core::{AccountView, AgentView, payload};
-use tidegate_feature::internal::RecordLock;
 use tidegate_http::Problem;
 use tidegate_model::ids::{AccountId, SeatId, TenantId};
 use tidegate_model::input::{Admin, Input};
@@ -31,7 +31,7 @@ use tidegate_model::name::{Level, QueueName};
 use tidegate_model::output::{Outcome, Presence, Refusal};
 use tidegate_model::policy::{AI_SKILL, AccountProfile, AgentProfile, Delivery, Requirement};
 use tidegate_model::time::Millis;
-use tidegate_people::internal::AgentKey;
+use tidegate_people::AgentKey;
 use utoipa::ToSchema;
 use utoipa::openapi::{RefOr, Schema};
 
@@ -446,7 +446,7 @@ pub(super) async fn queues(Path(tenant): Path<String>, asked: Asked) -> Result<J
     });
     let (mut views, supply, staffing, mut ledger, scheduled) = question.await.map_err(|error| Problem::of_port(&error))?;
     ledger.waiting -= u64::from(scheduled);
-    tidegate_node::internal::add_set_aside(api.node(tenant).live(), tenant, &ledger, &mut views);
+    api.node(tenant).live().add_set_aside(tenant, &ledger, &mut views);
     let now = api.node(tenant).cell().log_time();
     let names = Names::read(api, tenant).await?;
     let mut supply: BTreeMap<QueueName, _> = supply.into_iter().map(|(queue, offered, who)| (queue, (offered, who))).collect();

@@ -87,7 +87,7 @@ pub(super) fn path_parameter(name: &str) -> (RefOr<Schema>, &'static str) {
         "name" => (line(1, tidegate_model::limits::NAME_BYTES_MAX), "Its name."),
         "kind" => (pattern("^[a-z0-9_-]{1,64}$"), "A kind of resource, such as `inbox`, `email`, `voice` or `ai`."),
         "plan" => (any_text(), "The name of a peak plan of the active policy."),
-        "login" => (pattern(tidegate_people::internal::LOGIN_PATTERN), "The user's login; case is ignored."),
+        "login" => (pattern(tidegate_people::LOGIN_PATTERN), "The user's login; case is ignored."),
         "item" => (pattern("^[a-z0-9][a-z0-9_-]{0,63}$"), "The id that you choose for it."),
         "hash" | "file" => (pattern("^[0-9a-fA-F]{64}$"), "The hash of its content."),
         "slug" => (pattern("^[a-z-]{1,64}$"), "The problem's slug."),

@@ -9,11 +9,10 @@ use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::sync::Arc;
-use tidegate_http::Problem;
-use tidegate_http::internal::Elsewhere;
+use tidegate_http::{Elsewhere, Problem};
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{Millis, SeatId, TenantId};
-use tidegate_people::internal::{Error, ShardRequest, Shards};
+use tidegate_people::{Error, ShardRequest, Shards};
 
 /// What this crate asks another shard itself.
 #[derive(Serialize, Deserialize)]

@@ -33,12 +33,12 @@ use subtle::ConstantTimeEq;
 use tidegate_http::Problem;
 use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::mask::mask_text;
-use tidegate_people::internal::{Attempt, Error, actor};
+use tidegate_people::{Attempt, Error, actor};
 
 /// Name of the cookie that binds a browser to the sign-in that it began.
 pub const COOKIE: &str = "tidegate_signin";
 /// The default life of what a sign-in gives, in seconds: a shift.
-pub const SIGN_IN_LIFE_S: u64 = tidegate_people::internal::DEFAULT_SESSION_S;
+pub const SIGN_IN_LIFE_S: u64 = tidegate_people::DEFAULT_SESSION_S;
 /// Longest path to return to, in bytes.
 const RETURN_BYTES_MAX: usize = 256;
 /// Longest value of a parameter of the way back, in bytes.

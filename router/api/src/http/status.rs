@@ -117,7 +117,7 @@ pub(super) async fn status(asked: Asked) -> Result<Json<Value>, Problem> {
     asked.node_wide()?;
     let mut shown = document(asked.api.cells()).await;
     shown["jobs"] = json!(asked.api.inner.jobs.as_ref().map(|jobs| jobs.statuses()).unwrap_or_default());
-    shown["history_stopped"] = json!(asked.api.history().is_some_and(tidegate_history::internal::is_foreign));
+    shown["history_stopped"] = json!(asked.api.history().is_some_and(tidegate_history::is_foreign));
     // To be noted elsewhere: a chain alone does not see its own end cut off.
     shown["audit"] = json!(asked.api.security().map(|security| security.audit.head().to_string()));
     if let (Some(all), Some(Value::Object(more))) = (shown.as_object_mut(), asked.api.people().sharded().map(|it| it.status())) {
@@ -185,7 +185,7 @@ async fn document(cells: &Cells) -> Value {
     let mut shown = part(first);
     shown["node"] = json!(first.name());
     shown["version"] = json!(env!("CARGO_PKG_VERSION"));
-    shown["commit"] = json!(tidegate_node::internal::commit());
+    shown["commit"] = json!(tidegate_node::commit());
     shown["uptime_s"] = json!(first.uptime().as_secs());
     shown["ready"] = json!(cells.is_ready());
     shown["draining"] = json!(first.is_draining());

@@ -8,14 +8,14 @@ use super::{Api, shape};
 use serde::Serialize;
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
-use tidegate_history::internal::first_sender;
+use tidegate_history::first_sender;
 use tidegate_http::Problem;
+use tidegate_identity::Identity;
 use tidegate_model::annotation::{self, Annotation, Profile};
 use tidegate_model::call::party;
 use tidegate_model::output::Item;
 use tidegate_model::port::{PortError, SeatPort, TranscriptItem};
 use tidegate_model::{ConversationId, CustomerId, TenantId, Timestamp};
-use tidegate_people::internal::Identity;
 use utoipa::ToSchema;
 
 /// The parameter that asks a list for summaries.

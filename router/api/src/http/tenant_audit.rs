@@ -12,9 +12,8 @@ use axum::extract::Path;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use tidegate_http::Problem;
-use tidegate_store::audit::Record;
+use tidegate_store::audit::{Record, audit_of_tenant};
 use tidegate_store::auth::Permission;
-use tidegate_store::internal::audit_of_tenant;
 use tokio::sync::Semaphore;
 use utoipa::ToSchema;
 

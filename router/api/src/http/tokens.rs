@@ -33,11 +33,9 @@ use tidegate_model::ids::{SeatId, TenantId};
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::port::{AgentGrant, PortError};
 use tidegate_model::time::Millis;
-use tidegate_people::internal::{AgentKey, Error, Removal};
-use tidegate_store::auth::{
-    AdminGrant, GRACE_S_MAX, LIFE_S_MAX, LIFE_S_MIN, Minted, NewToken, Permission, Role, TokenView, TokensError,
-};
-use tidegate_store::internal::{given_token_name, stored_token_name};
+use tidegate_people::{AgentKey, Error, Removal};
+use tidegate_store::auth::{AdminGrant, GRACE_S_MAX, LIFE_S_MAX, LIFE_S_MIN, Minted, NewToken, Permission, Role, TokenView};
+use tidegate_store::auth::{TokensError, given_token_name, stored_token_name};
 
 /// Newest record that may be named: every reader of JSON has integers of that size.
 pub(super) const RECORDS_MAX: u64 = (1 << 53) - 1;

@@ -14,13 +14,12 @@ use tidegate_history::History;
 use tidegate_http::Problem;
 use tidegate_model::annotation::{self, Annotation, Profile};
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
-use tidegate_model::internal::VoiceTranscript;
-use tidegate_model::internal::unavailable::is_placeholder;
 use tidegate_model::output::Item;
 use tidegate_model::port::{Ingress, PortError, TranscriptItem};
 use tidegate_model::record::built_in_reasons;
 use tidegate_model::survey::Question;
-use tidegate_model::{Millis, ReasonName, Timestamp};
+use tidegate_model::unavailable::is_placeholder;
+use tidegate_model::{Millis, ReasonName, Timestamp, VoiceTranscript};
 use utoipa::ToSchema;
 
 /// What was overtaken by no more than this goes to its place, for whoever asks so.
@@ -141,7 +140,7 @@ pub(super) struct TranscriptRow {
     /// `order`, `link`, `location`, `mini_program`, `recall` or `transcript`, and `fields` has the provider's values.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
-    fact: Option<tidegate_model::internal::Fact>,
+    fact: Option<tidegate_model::Fact>,
 }
 
 /// A finished call in short. The list of calls has its whole record.

@@ -26,14 +26,13 @@ use std::time::Duration;
 use tidegate_cell::gauge::Gauges;
 use tidegate_core::tenant::{QueueView, SeatView};
 use tidegate_http::Problem;
+use tidegate_model::ShardId;
 use tidegate_model::fair::FAIREST_PPM;
 use tidegate_model::ids::TenantId;
-use tidegate_model::internal::ShardId;
 use tidegate_model::name::{ClassName, QueueName, ReasonName};
 use tidegate_model::output::Presence;
 use tidegate_model::policy::Code;
 use tidegate_model::time::Timestamp;
-use tidegate_node::internal::{add_set_aside, earliest_entries};
 use tidegate_node::shares::Shares;
 use tidegate_node::statistics::{ClassWaits, Evenness, REFUSALS, Tally, WINDOW};
 use tokio::sync::Mutex;
@@ -183,11 +182,11 @@ pub(super) async fn look(api: &Api, only: Option<TenantId>) -> Value {
             )
         });
         let Ok((seats, (names, mut views), ledger, exits, (own_pending, scheduled), named)) = question.await else { continue };
-        add_set_aside(node.live(), *tenant, &ledger, &mut views);
+        node.live().add_set_aside(*tenant, &ledger, &mut views);
         // Not the tenant's own time, which stands still between inputs.
         let now = node.cell().log_time();
         seats.iter().for_each(|seat| agents[state_of(seat)] += 1);
-        let (oldest, entered) = (node.live().oldest(*tenant), earliest_entries(node.live(), *tenant));
+        let (oldest, entered) = (node.live().oldest(*tenant), node.live().earliest_entries(*tenant));
         let name = |view: &QueueView| names.get(&view.queue).map_or("", String::as_str);
         let mut rows: Vec<Value> = views.iter().map(|view| row(*tenant, name(view), view, [&oldest, &entered], now)).collect();
         if let Some(name) = only.is_none().then(|| api.people().tenant_name(*tenant)).flatten() {

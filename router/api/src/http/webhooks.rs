@@ -24,7 +24,7 @@ use tidegate_http::Problem;
 use tidegate_model::ids::TenantId;
 use tidegate_node::node::NodeHandle;
 use tidegate_node::webhook::{self, Draft, HookView, Letter, URL_BYTES_MAX, Webhooks};
-use tidegate_people::internal::Removal;
+use tidegate_people::Removal;
 use tidegate_store::events::{Body as Text, EventNo, EventNoError, Names, PATTERNS_MAX, cloud_event};
 
 /// Largest body of these routes, in bytes.

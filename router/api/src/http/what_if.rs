@@ -91,7 +91,6 @@ impl From<Problem> for WhatIfError {
 
 impl Api {
     /// With the what-if route. Only the first call counts.
-    #[doc(hidden)]
     #[must_use]
     pub fn forecasting(self, forecaster: Forecaster) -> Self {
         let _ = self.inner.look_ahead.set(LookAhead { forecaster, turn: Arc::new(Semaphore::new(1)) });

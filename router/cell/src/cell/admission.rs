@@ -10,7 +10,6 @@ use tidegate_matcher::ring::Credits;
 
 /// What one cell knows of a tenant's moves.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-#[doc(hidden)]
 pub struct Stay {
     pub abode: Abode,
     pub moves: Vec<Move>,

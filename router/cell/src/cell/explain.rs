@@ -18,8 +18,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 use tidegate_core::Tenant;
 use tidegate_core::explain::{Explainer, Found, Onlooker, Story};
-use tidegate_core::internal::ledger_with_campaigns;
-use tidegate_core::tenant::OpenStage;
+use tidegate_core::tenant::{OpenStage, ledger_with_campaigns};
 use tidegate_journal::{Disk, Journal, OnDamage, OpenError, Options, SnapshotError, SnapshotStore, Verify};
 use tidegate_model::codec::{self, CodecError};
 use tidegate_model::output::{Moved, Output};
@@ -50,7 +49,7 @@ pub struct Explained {
     /// Whether the contact began in the log that is kept: without, its first decisions may be missing.
     pub is_whole: bool,
     /// The levels that the policy gave its agents.
-    pub levels: tidegate_core::internal::LevelsSeen,
+    pub levels: tidegate_core::explain::LevelsSeen,
 }
 
 /// Why there is no explanation.
@@ -232,7 +231,7 @@ impl<D: Disk> DiskVault<D> {
         if let Some(waiting) = open.filter(|open| !is_whole && open.stage == OpenStage::Waiting) {
             explainer.sees(&machine, Found::Nobody { contact: ask.contact, conversation: waiting.conversation });
         }
-        let levels = tidegate_core::internal::levels_seen(&explainer);
+        let levels = explainer.levels_seen();
         let story = explainer.finish();
         if ask.contact.0 > newest || ask.contact.is_none() {
             return Err(ExplainError::UnknownContact { tenant: ask.tenant, contact: ask.contact, newest });

@@ -229,7 +229,6 @@ impl CellHandle {
     }
 
     /// As [`Self::transcript`], when no disk is needed for it: from any thread. Nothing when one is.
-    #[doc(hidden)]
     pub fn recent_transcript(
         &self,
         tenant: TenantId,
@@ -254,13 +253,11 @@ impl CellHandle {
     }
 
     /// Reads the log again, for a follower.
-    #[doc(hidden)]
     pub fn rereader(&self) -> super::Rereader {
         super::Rereader(self.shared().vault.clone())
     }
 
     /// Whether this replica leads, as far as its outputs have come.
-    #[doc(hidden)]
     pub fn leads(&self) -> bool {
         self.shared().reign().is_some()
     }
@@ -349,7 +346,7 @@ impl CellHandle {
             let ledgers = machines
                 .iter()
                 .filter(|(_, machine)| machine.abode() == Abode::Here)
-                .map(|(_, machine)| tidegate_core::internal::ledger_with_campaigns(machine));
+                .map(|(_, machine)| tidegate_core::tenant::ledger_with_campaigns(machine));
             let _gone = sender.send(ledgers.map(|ledger| ledger.offered.saturating_sub(ledger.exited())).sum::<u64>());
         })));
         async move {
@@ -359,19 +356,16 @@ impl CellHandle {
     }
 
     /// Whether nothing is known here against a tenant's being decided by this cell, behind so many moves.
-    #[doc(hidden)]
     pub fn has_after(&self, tenant: TenantId, moves: usize) -> bool {
         self.shared().front.door(tenant).is_none_or(|door| door.here_after() == Some(moves))
     }
 
     /// The tenants that have ever come or gone.
-    #[doc(hidden)]
     pub fn stays(&self) -> Vec<(TenantId, super::Stay)> {
         self.shared().front.each(|tenant, door| Some((tenant, door.stay())).filter(|(_, stay)| !stay.moves.is_empty()))
     }
 
     /// Resolves when a tenant is created, comes or goes after this call: `false` when none ever will again.
-    #[doc(hidden)]
     pub fn next_move(&self) -> impl Future<Output = bool> + Send + use<> {
         let moved = self.shared().front.next_move();
         async move { moved.await.is_ok() }
@@ -405,7 +399,6 @@ impl CellHandle {
     }
 
     /// Resolves when this replica begins or ceases to lead after this call: `false` when it never will again.
-    #[doc(hidden)]
     pub fn next_turn(&self) -> impl Future<Output = bool> + Send + 'static {
         let turn = self.shared().front.next_turn();
         async move { turn.await.is_ok() }

@@ -70,13 +70,11 @@ mod start;
 mod tap;
 
 pub use crate::ports::{LogError, LogFiles, Old, Past, PastError, Read, Sealer};
-#[doc(hidden)]
 pub use admission::Stay;
 pub use batch::{BatchError, Committed};
 pub use config::{CellConfig, ConfigError, Retain, TENANTS_MAX, TenantSeed};
 pub use divergence::{Digested, OddOneOut};
 pub use explain::{Ask, ExplainError, Explained, TIME_MAX as EXPLAIN_TIME_MAX, explain_log, tenants_of_log};
-#[doc(hidden)]
 pub use follow::{Follower, Reread, Rereader, Step};
 pub use handle::{CellHandle, DrainError, Drained};
 pub use ingress::{ENTRY_BYTES_MAX, Submitted};
@@ -93,11 +91,13 @@ pub use stages::{Stage, StageSummary, Stages};
 pub use start::{Cell, StartError};
 pub use tap::{EntryTap, Passage, PassageTap, TapError};
 
-#[doc(hidden)]
+pub use handle::{logged_conversations, policy_hashes, submit_in_term};
+pub use prepare::Lookup;
+pub use restore::Restore;
 pub use snapshots::{
     HEAD_BYTES as SNAPSHOT_HEAD_BYTES, NAME as SNAPSHOT_NAME, place as snapshot_place, tenants as snapshot_tenants,
 };
-#[doc(hidden)]
+pub use snapshots::{relocate_snapshot, set_author, snapshot_time};
 pub use {park::Parker, start::entropy, tidegate_journal::chain};
 
 use tidegate_model::input::Inbound;

@@ -10,11 +10,11 @@ use crate::primitive::Arc;
 use crate::transcript::Transcripts;
 use std::collections::{BTreeMap, VecDeque};
 use std::task::{Context, Poll};
+use tidegate_model::behaviour::Step;
+use tidegate_model::codec::known_n_of;
 use tidegate_model::input::{Inbound, Input};
-use tidegate_model::internal::behaviour::{self, Step};
-use tidegate_model::internal::known_n_of;
 use tidegate_model::port::{BoxFuture, PortError};
-use tidegate_model::{ConversationId, TenantId, codec};
+use tidegate_model::{ConversationId, TenantId, behaviour, codec};
 
 /// Work that has been started elsewhere. It is polled without a runtime.
 pub type Lookup<T> = BoxFuture<Result<T, PortError>>;

@@ -9,9 +9,8 @@ use crate::primitive::atomic::{AtomicBool, Ordering};
 use crate::primitive::{Arc, PoisonError, RwLock, Weak};
 use std::collections::HashMap;
 use tidegate_core::{Abode, Move, Tenant};
-use tidegate_model::internal::ShardId;
 use tidegate_model::output::{Moved, Output};
-use tidegate_model::{ConversationId, TenantId};
+use tidegate_model::{ConversationId, ShardId, TenantId};
 
 /// The other cells in which tenants have been.
 #[derive(Default)]
@@ -23,7 +22,6 @@ pub(super) struct Former {
 
 impl Transcripts {
     /// A tenant's items stand in these, too.
-    #[doc(hidden)]
     pub fn share_with(&self, tenant: TenantId, others: Vec<Weak<Self>>) {
         self.former.by_tenant.write().unwrap_or_else(PoisonError::into_inner).insert(tenant, others);
         self.former.any.store(true, Ordering::Release);

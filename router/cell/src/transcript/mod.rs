@@ -23,14 +23,13 @@ use std::cell::Cell;
 use std::collections::{BTreeSet, HashMap};
 use tail::Tail;
 use thread::{ELSEWHERE, Thread};
-use tidegate_model::codec;
+use tidegate_model::behaviour::Step;
 use tidegate_model::file::{FileFacts, FileHash, FileRef};
 use tidegate_model::input::{Inbound, InboundAct, Input, SeatAct, SeatInput};
-use tidegate_model::internal::behaviour::{self, Step};
 use tidegate_model::output::{Item, Output};
 use tidegate_model::port::{ERASED, TranscriptItem};
 use tidegate_model::task::Task;
-use tidegate_model::{ConversationId, TenantId, Timestamp};
+use tidegate_model::{ConversationId, TenantId, Timestamp, behaviour, codec};
 
 /// Shards: a table that grows moves one of them at a time.
 const SHARDS: usize = 64;
@@ -204,7 +203,6 @@ impl Transcripts {
     }
 
     /// The number and time of each item that the index has of a conversation. It reads no body. O(items).
-    #[doc(hidden)]
     pub fn outline(&self, tenant: TenantId, conversation: ConversationId) -> Vec<(u32, tidegate_model::Timestamp, Item)> {
         let others = self.others(tenant);
         let parts = self.look(&others, (tenant, conversation), |thread| thread.after(0, usize::MAX));
@@ -262,7 +260,6 @@ impl Transcripts {
     }
 
     /// The conversations that this cell has items of. O(conversations).
-    #[doc(hidden)]
     pub fn conversations(&self) -> Vec<(TenantId, ConversationId)> {
         let mut found = Vec::new();
         for shard in &self.shards {
@@ -276,7 +273,6 @@ impl Transcripts {
     ///
     /// # Errors
     /// An entry is damaged, or the cell has stopped.
-    #[doc(hidden)]
     pub fn entries(&self, tenant: TenantId, conversation: ConversationId) -> Result<Vec<TranscriptItem>, LogError> {
         let found: Vec<_> =
             self.look(&[], (tenant, conversation), |thread| thread.after(0, usize::MAX)).flat_map(|(_, all)| all).collect();
@@ -394,7 +390,6 @@ impl Transcripts {
 }
 
 /// An item's body in its entry: a message's text, or what is said of a file. An e-mail has both, and a behaviour's step has several.
-#[doc(hidden)]
 pub fn body_of<'a>(entry: &'a [u8], item: &Item) -> &'a [u8] {
     match codec::decode(entry).map(|entry| entry.input) {
         Ok(input @ Input::Inbound(Inbound { act: InboundAct::Step(_), .. })) => {

@@ -23,8 +23,8 @@ use tidegate_journal::RealDisk;
 use tidegate_model::wire::{ServiceId, WireError};
 use tidegate_model::{CellId, NodeId};
 use tidegate_replica::{Config, Group, Node, Otherwise, Retain, Role, Timing};
-use tidegate_store::documents::Documents;
-use tidegate_store::internal::records::{Convert, RECORD_LOG, WithRecords as _};
+use tidegate_store::documents::{Convert, Documents, WithRecords as _};
+use tidegate_store::records::RECORD_LOG;
 use tokio::time::{Instant, sleep};
 
 /// Between two looks, while something is about to happen and otherwise.

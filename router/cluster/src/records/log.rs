@@ -15,8 +15,8 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tidegate_model::wire::WireError;
 use tidegate_replica::{Event, FeedError, Group, Index, Node, Role};
-use tidegate_store::documents::Documents;
-use tidegate_store::internal::records::{Batch, Command, Outcome, RECORD_LOG, Step, WithRecords as _};
+use tidegate_store::documents::{Documents, WithRecords as _};
+use tidegate_store::records::{Batch, Command, Outcome, RECORD_LOG, Step};
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 

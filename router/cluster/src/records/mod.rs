@@ -17,8 +17,8 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::{NodeId, TenantId};
-use tidegate_store::documents::{Document, DocumentError, Documents};
-use tidegate_store::internal::records::{Batch, Outcome, RecordDb, Step, Transaction, WithRecords as _, is_merged};
+use tidegate_store::documents::{Document, DocumentError, Documents, Transaction, WithRecords as _, is_merged};
+use tidegate_store::records::{Batch, Outcome, RecordDb, Step};
 use tidegate_store::replicated::Object;
 use tokio::time::{Instant, sleep};
 

@@ -17,7 +17,8 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tidegate_model::{Millis, NodeId};
 use tidegate_replica::{Index, Snapshot, SnapshotSink, Snapshots};
-use tidegate_store::internal::records::{Position, RecordDb, WithRecords as _};
+use tidegate_store::documents::WithRecords as _;
+use tidegate_store::records::{Position, RecordDb};
 
 /// The start of the names of copies. Backups pass over them.
 const COPY: &str = "tmp-records-";

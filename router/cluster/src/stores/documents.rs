@@ -54,7 +54,6 @@ impl Cluster {
     }
 }
 
-#[doc(hidden)]
 impl Cluster {
     /// Replicates this node's documents from now on; once.
     pub fn keep_documents(&self, documents: Arc<dyn Shelf>) {

@@ -21,7 +21,7 @@ use std::time::Duration;
 use tidegate_model::file::{BlobError, FileFacts, FileHash};
 use tidegate_model::{ConversationId, Millis, NodeId, TenantId};
 use tidegate_store::blobs::{Lent, Listed};
-use tidegate_store::internal::is_blank_key;
+use tidegate_store::keys::is_blank_key;
 use tidegate_store::replicated::{BUCKETS, Object, Shelf};
 use tokio::time::{Instant, sleep};
 
@@ -163,7 +163,6 @@ pub async fn discard_drafts(cluster: &Cluster, tenant: TenantId, conversation: C
     cluster.ask_all(DepotAsked::File(request), false).await.map(drop)
 }
 
-#[doc(hidden)]
 impl Cluster {
     /// The files that this node has in common with the others; once.
     pub fn keep_files(&self, rack: Arc<dyn Rack>) {

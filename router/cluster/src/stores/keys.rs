@@ -78,7 +78,6 @@ pub async fn erase_alone(
     cluster.erase_keys(tenant, Erasing::Alone(conversation)).await
 }
 
-#[doc(hidden)]
 impl Cluster {
     /// Resolves once a thread has a key under which this node, leading, may seal.
     pub(crate) async fn settle(&self, need: Need) -> Answer {

@@ -30,8 +30,7 @@ use tidegate_cell::gauge::Gauges;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::wire::{Refused, Request, Service, ServiceId};
 use tidegate_model::{CellId, ConversationId, CustomerId, Millis, NodeId, TenantId};
-use tidegate_store::internal::keys_after;
-use tidegate_store::keys::{KeyRange, Keys, RangeSummary};
+use tidegate_store::keys::{KeyRange, Keys, RangeSummary, keys_after};
 use tidegate_store::replicated::{AT_ONCE, BODY_BYTES_MAX, BUCKETS, Name, Object, Shelf, newest};
 use tokio::sync::Semaphore;
 
@@ -213,7 +212,6 @@ impl Depot {
     }
 }
 
-#[doc(hidden)]
 impl Cluster {
     /// The keys that this node has in common with the others, before its cell starts.
     pub fn keep_keys(&self, keys: Keys, gauges: &Gauges) {
@@ -235,7 +233,7 @@ impl Cluster {
     }
 
     /// Removes this node's copies of deleted tenants' account notes and webhooks. Blocking.
-    pub(crate) fn remove_notes_and_hooks(&self, tenants: &BTreeSet<TenantId>) -> std::io::Result<()> {
+    pub fn remove_notes_and_hooks(&self, tenants: &BTreeSet<TenantId>) -> std::io::Result<()> {
         let mut shelves = [Kind::Notes, Kind::Hooks].into_iter().filter_map(|kind| self.inner.depot.shelf(kind));
         shelves.try_for_each(|shelf| shelf.remove_tenants(tenants))
     }

@@ -22,7 +22,6 @@ pub(super) struct Copied {
     gaps: u64,
 }
 
-#[doc(hidden)]
 impl Cluster {
     /// This node's table is one with the others' from now on; once.
     pub fn keep_tokens(&self, tokens: Arc<Tokens>) {

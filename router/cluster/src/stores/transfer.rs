@@ -16,7 +16,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use tidegate_model::TenantId;
 use tidegate_store::blobs::Lent;
-use tidegate_store::internal::{blank_key, document_kind};
+use tidegate_store::documents::kind_of as document_kind;
+use tidegate_store::keys::blank_key;
 use tidegate_store::replicated::{AT_ONCE, BUCKETS, Digests, Name, Object, Version, bucket_of, newest};
 use tokio::task::spawn_blocking;
 
@@ -381,8 +382,7 @@ impl Transfer {
 mod tests {
     use super::*;
     use proptest::prelude::*;
-    use tidegate_store::internal::is_blank_key;
-    use tidegate_store::keys::Keys;
+    use tidegate_store::keys::{Keys, is_blank_key};
 
     fn object(of: u128, term: u64, bytes: usize) -> Object {
         Object { name: Name { tenant: TenantId(1), of }, owner: 5, version: Version::default().next(term), body: vec![7; bytes] }

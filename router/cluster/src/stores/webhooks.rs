@@ -156,7 +156,6 @@ impl Store for Common {
     }
 }
 
-#[doc(hidden)]
 impl Cluster {
     /// Keeps this node's share of all subscriptions in a directory; once.
     pub fn open_hooks(&self, dir: &Path) -> Result<(), NotesError> {

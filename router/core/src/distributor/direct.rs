@@ -4,8 +4,7 @@
 //! [`Direct::suits_policy`] and [`Direct::is_possible`] both hold, and no contact is a callback or a campaign's call.
 
 use super::{Distributor, Kind};
-use tidegate_matcher::internal::{allows_direct, assign_or_insert, give_and_assign};
-use tidegate_matcher::market::{SeatSlot, TicketSlot};
+use tidegate_matcher::market::{SeatSlot, TicketSlot, allows_direct, assign_or_insert, give_and_assign};
 use tidegate_model::{ContactId, SeatId, Timestamp};
 
 /// Direct assignment in a distributor.

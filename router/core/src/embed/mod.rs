@@ -11,8 +11,12 @@ mod types;
 mod verbs;
 
 pub use call::Call;
+pub use call::{EMBEDDED_ACCOUNT, Found, embedded_account, give_inputs, look_up};
+pub use events::Translator;
 #[cfg(target_has_atomic = "64")]
 pub use shared::SharedRouter;
+#[cfg(target_has_atomic = "64")]
+pub use shared::share_with_log;
 pub use tidegate_model::limits::Limits;
 pub use tidegate_model::output::{Presence, Refusal, Rescind};
 pub use tidegate_model::record::{DecisionRecord, Exit};
@@ -21,13 +25,10 @@ pub use types::{Agent, Contact, Error, Event};
 use crate::{Guard, SEM_VERSION, Tenant, payload};
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
-use call::{EMBEDDED_ACCOUNT, embedded_account, give_inputs, look_up};
 use core::time::Duration;
-use events::Translator;
 use tidegate_model::input::{Admin, Input};
-use tidegate_model::internal::size;
 use tidegate_model::output::{LimitKind, Outcome, Output};
-use tidegate_model::{Seq, TenantId, Timestamp};
+use tidegate_model::{Seq, TenantId, Timestamp, size};
 use verbs::verbs;
 
 /// The clock stops in the year 9999, so that every deadline can still be computed.

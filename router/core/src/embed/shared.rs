@@ -5,7 +5,7 @@ use super::{Agent, Call, Contact, Error, Event, Router};
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use core::time::Duration;
-use tidegate_matcher::internal::{Deterministic, Handle, share};
+use tidegate_matcher::{Deterministic, Handle, share};
 
 /// Calls in the log. A thread that is stopped for more than these costs a snapshot and a restore.
 const LOG_CALLS: usize = 1 << 15;

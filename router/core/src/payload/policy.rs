@@ -11,9 +11,8 @@ use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
 use serde::Serialize;
-use tidegate_model::Millis;
-use tidegate_model::internal::since;
 use tidegate_model::policy::{AsyncQueue, Queue, Selection};
+use tidegate_model::{Millis, since};
 
 /// Formats 1 to 6 are in [`upgrade`].
 const FORMAT: u8 = 7;

@@ -20,9 +20,14 @@ pub(crate) mod text;
 pub(crate) mod wait;
 
 pub use check::PolicyFault;
+pub use desk::DeskMail;
+pub use levels::{AgentLevels, LEVEL_MAX, LevelledAgent};
 pub use nearest::nearest;
 pub use peak::{PEAK_PLANS_MAX, PEAK_RULES_MAX, PeakAction, PeakOffer, PeakPlan, PeakRule};
 pub use settings::WholePolicy;
 pub(crate) use settings::{DEFAULT_EXCLUDE_FOR, DEFAULT_LEVEL_WEIGHT, workflow_key};
+#[cfg(feature = "schema")]
+pub use text::policy_schema;
 pub use text::route::{Condition, Literal, Route, routes};
 pub use text::{FileFault, FileFaults};
+pub use text::{desk_mail, parse_with_desk};

@@ -7,12 +7,11 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use tidegate_matcher::market::Rule;
-use tidegate_model::Millis;
 use tidegate_model::hours::Hours;
-use tidegate_model::internal::since;
 use tidegate_model::policy::{
     AsyncQueue, AutoClose, Class, Order, OrderRule, PolicyView, Queue, Refusal, Selection, SurveyRule, TagRule,
 };
+use tidegate_model::{Millis, since};
 
 pub(crate) const DEFAULT_LEVEL_WEIGHT: Millis = Millis(60_000);
 pub(crate) const DEFAULT_EXCLUDE_FOR: Millis = Millis(30_000);

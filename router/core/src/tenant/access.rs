@@ -8,9 +8,8 @@ use super::state::NOWHERE;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
-use tidegate_model::SeatId;
-use tidegate_model::internal::since;
 use tidegate_model::output::{Chain, Refusal};
+use tidegate_model::{SeatId, since};
 
 /// First byte of the payload. Profiles count their versions up from 1.
 const PAYLOAD_TAG: u8 = 0x80;
@@ -37,7 +36,6 @@ impl AccessChange {
     }
 
     /// The reverse of [`Self::payload`].
-    #[doc(hidden)]
     pub fn read(payload: &[u8]) -> Option<(Self, u32)> {
         let (change, rest) = postcard::take_from_bytes(payload.strip_prefix(&[PAYLOAD_TAG])?).ok()?;
         rest.is_empty().then_some(change)

@@ -5,11 +5,11 @@ use super::Tenant;
 use super::state::Owner;
 use alloc::vec::Vec;
 use tidegate_model::input::EffectResult;
-use tidegate_model::internal::{ACCOUNT_CLOSED, since};
+use tidegate_model::name::ACCOUNT_CLOSED;
 use tidegate_model::output::{Effect, Refusal, Rescind};
 use tidegate_model::provider::Undelivered;
 use tidegate_model::record::Exit;
-use tidegate_model::{AccountId, EffectId};
+use tidegate_model::{AccountId, EffectId, since};
 
 /// The payload. Profiles count their versions up from 1.
 pub const ACCOUNT_REMOVAL: &[u8] = &[0x80];

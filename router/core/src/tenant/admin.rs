@@ -12,13 +12,12 @@ use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
 use tidegate_matcher::market::check_cost;
+use tidegate_model::campaign::CampaignId;
 use tidegate_model::input::Admin;
-use tidegate_model::internal::campaign::CampaignId;
-use tidegate_model::internal::since;
 use tidegate_model::limits::{Limits, NAME_BYTES_MAX, REQUEST_SKILLS_MAX};
 use tidegate_model::output::{LimitKind, Outcome, Output, Refusal};
 use tidegate_model::policy::{AccountProfile, AgentProfile};
-use tidegate_model::{AccountId, ContactId, Level, Millis, QueueName, SeatId, SkillName};
+use tidegate_model::{AccountId, ContactId, Level, Millis, QueueName, SeatId, SkillName, since};
 
 #[derive(Debug)]
 pub(super) enum Change {
@@ -72,7 +71,7 @@ impl Tenant {
                 self.account(*account).map(|_| Change::CloseAccount(*account)).ok_or(Refusal::UnknownAccount)
             }
             Admin::Campaign(change) if self.version >= since::CAMPAIGNS => {
-                let (campaign, act) = tidegate_model::internal::campaign::CampaignAct::of(*change);
+                let (campaign, act) = tidegate_model::campaign::CampaignAct::of(*change);
                 self.plan_campaign(campaign, &act).map(|change| Change::Campaign(campaign, change))
             }
             Admin::Limits(limits) => self.plan_limits(limits),

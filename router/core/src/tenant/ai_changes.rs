@@ -3,8 +3,7 @@
 use super::Tenant;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
-use tidegate_model::internal::since;
-use tidegate_model::{SeatId, Timestamp};
+use tidegate_model::{SeatId, Timestamp, since};
 
 /// Changes that are kept of one seat. The oldest go in pairs, so the others keep their meaning.
 const CHANGES_MAX: usize = 256;

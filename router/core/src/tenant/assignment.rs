@@ -19,10 +19,9 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_matcher::market::{Choice, TicketSlot};
-use tidegate_model::internal::since;
 use tidegate_model::output::{Chain, Item, LimitKind, Presence, Refusal, SeatNotice, Wake};
 use tidegate_model::record::Exit;
-use tidegate_model::{ContactId, ConversationId, Millis, ReasonName, SeatId, Timestamp};
+use tidegate_model::{ContactId, ConversationId, Millis, ReasonName, SeatId, Timestamp, since};
 
 const SNOOZE_MAX: Millis = Millis(366 * 86_400_000);
 

@@ -13,13 +13,12 @@ use super::inbound::Asked;
 use super::state::{Conversation, Extra, NOWHERE, Owner, Step};
 use alloc::vec::Vec;
 use tidegate_matcher::market::{SeatSlot, TicketSlot};
+use tidegate_model::campaign::{ATTEMPTS_MAX, Attempt, AttemptAct, AttemptKey, AttemptResult, AttemptStage, Mode};
 use tidegate_model::input::Inbound;
-use tidegate_model::internal::campaign::{ATTEMPTS_MAX, Attempt, AttemptAct, AttemptKey, AttemptResult, AttemptStage, Mode};
-use tidegate_model::internal::since;
 use tidegate_model::output::{Item, LimitKind, Presence, Refusal, Rescind};
 use tidegate_model::record::{Exit, Face};
 use tidegate_model::task::Task;
-use tidegate_model::{AccountId, ClaimId, ContactId, ConversationId, NodeId, QueueName, ReasonName, SeatId, Timestamp};
+use tidegate_model::{AccountId, ClaimId, ContactId, ConversationId, NodeId, QueueName, ReasonName, SeatId, Timestamp, since};
 
 /// `data` is the transcript item that holds the row's attributes.
 #[derive(Clone, Copy, Debug)]

@@ -9,12 +9,11 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::ops::Bound;
 use serde::{Deserialize, Serialize};
+use tidegate_model::behaviour::{BehaviourId, Step, Timers};
 use tidegate_model::input::Inbound;
-use tidegate_model::internal::behaviour::{BehaviourId, Step, Timers};
-use tidegate_model::internal::since;
 use tidegate_model::output::{Chain, LimitKind, Outcome, Refusal};
 use tidegate_model::record::Direction;
-use tidegate_model::{AccountId, ClassName, ContactId, ConversationId, Millis, QueueName, Timestamp};
+use tidegate_model::{AccountId, ClassName, ContactId, ConversationId, Millis, QueueName, Timestamp, since};
 
 /// Records for each place in the table of conversations.
 const RECORDS_PER_CONVERSATION: usize = 4;

@@ -158,20 +158,17 @@ impl Tenant {
     }
 
     /// An open contact's conversation, with its place for [`Self::browse`]. O(1).
-    #[doc(hidden)]
     pub fn find_contact(&self, id: ContactId) -> Option<(u32, ConversationView)> {
         let slot = self.contact_index.find(id.0.into(), |slot| self.conversations.get(slot).is_some_and(|c| c.contact == id))?;
         Some((slot, self.conversation_at(slot).filter(|view| view.contact.is_some())?))
     }
 
     /// The id that the next contact will get.
-    #[doc(hidden)]
     pub fn next_contact(&self) -> ContactId {
         ContactId(self.next_contact)
     }
 
     /// The encoded inputs that wait for their turn, with their places in the log.
-    #[doc(hidden)]
     pub fn waiting_inputs(&self) -> impl Iterator<Item = (Seq, &[u8])> {
         self.backlog.iter().filter_map(|entry| Some((codec::decode(entry).ok()?.seq, &**entry)))
     }

@@ -9,10 +9,10 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use tidegate_matcher::market::{SeatSlot, TicketSlot};
 use tidegate_model::call::{Call, CallAgent, CallEvent, CallView};
-use tidegate_model::internal::{FORWARDED, since};
+use tidegate_model::name::FORWARDED;
 use tidegate_model::output::{Chain, Item, LimitKind, Presence, Refusal, Rescind};
 use tidegate_model::record::{Exit, Face};
-use tidegate_model::{ConversationId, CustomerId, NodeId, SeatId};
+use tidegate_model::{ConversationId, CustomerId, NodeId, SeatId, since};
 
 /// The node of each call in progress. Such a conversation stays in memory.
 #[derive(Clone, Debug, Default)]
@@ -112,7 +112,8 @@ impl Tenant {
         if customer.is_none() { None } else { self.beside.callbacks.keys().copied().find(is_other) }
     }
 
-    pub(crate) fn other_callback(&self, id: ConversationId) -> Option<CallView> {
+    /// The callback that a conversation's customer waits for in another conversation.
+    pub fn other_callback(&self, id: ConversationId) -> Option<CallView> {
         let customer = self.conversations.get(self.conversation_slot(id)?)?.customer;
         self.call_at(self.callback_beside(id, customer)?)
     }
@@ -240,7 +241,7 @@ impl Tenant {
     }
 
     /// Every callback that waits for an agent or for its time. O(callbacks).
-    pub(crate) fn waiting_callbacks(&self) -> Vec<CallView> {
+    pub fn waiting_callbacks(&self) -> Vec<CallView> {
         self.beside.callbacks.keys().filter_map(|slot| self.call_at(*slot)).filter(|view| view.is_waiting).collect()
     }
 

@@ -12,10 +12,9 @@ use super::inbound::Asked;
 use super::state::{Conversation, NOWHERE, Owner, Step};
 use super::{Delta, Tenant, matching};
 use serde::{Deserialize, Serialize};
-use tidegate_model::internal::since;
 use tidegate_model::output::{Item, Rescind};
 use tidegate_model::record::Exit;
-use tidegate_model::{ContactId, Millis, SeatId, Timestamp};
+use tidegate_model::{ContactId, Millis, SeatId, Timestamp, since};
 
 /// How long a contact that may come back waits for a free ticket before it asks again.
 pub(super) const AGAIN_AFTER: Millis = Millis(60_000);

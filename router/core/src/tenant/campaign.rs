@@ -13,13 +13,12 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_matcher::market::SeatSlot;
-use tidegate_model::internal::campaign::{
+use tidegate_model::campaign::{
     ATTEMPTS_MAX, Attempt, AttemptResult, AttemptStage, CAMPAIGNS_MAX, CONNECT_WITHIN, CampaignAct, CampaignId, CampaignView, Mode,
     Pacing, RING_MAX, Ringing, unpack_serials,
 };
-use tidegate_model::internal::since;
 use tidegate_model::output::{Chain, LimitKind, Refusal};
-use tidegate_model::{AccountId, ClaimId, ConversationId, Millis, QueueName, SeatId, Timestamp};
+use tidegate_model::{AccountId, ClaimId, ConversationId, Millis, QueueName, SeatId, Timestamp, since};
 
 /// How long an agent may read a row before dialling.
 const PREVIEW_MAX: Millis = Millis(600_000);

@@ -12,9 +12,8 @@ use crate::policy::levels::LevelledAgent;
 use crate::timers::Timed;
 use alloc::vec::Vec;
 use tidegate_matcher::market::{SeatSlot, Skill};
-use tidegate_model::internal::since;
 use tidegate_model::output::{Parked, SeatNotice};
-use tidegate_model::{QueueName, SeatId, Timestamp};
+use tidegate_model::{QueueName, SeatId, Timestamp, since};
 
 /// The units that a contact of this queue would find free with an agent, whatever their presence.
 pub fn free_units(tenant: &Tenant, seat: SeatId, queue: QueueName) -> u16 {

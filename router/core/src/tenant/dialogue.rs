@@ -9,11 +9,10 @@ use crate::fields::Malformed;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_model::input::{Closing, ContactRequest, FirstOwner};
-use tidegate_model::internal::since;
 use tidegate_model::output::{Chain, Item, Progress, Refusal, Wake};
 use tidegate_model::provider::Undelivered;
 use tidegate_model::record::{Direction, Exit};
-use tidegate_model::{ContactId, ReasonName, SeatId, Timestamp};
+use tidegate_model::{ContactId, ReasonName, SeatId, Timestamp, since};
 
 /// An outbound call that ends without a reason from its channel was given up while it rang.
 const NO_ANSWER: ReasonName = ReasonName::of("no_answer");

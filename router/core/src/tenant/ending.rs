@@ -3,11 +3,10 @@
 use super::Tenant;
 use super::state::{Customer, NOWHERE, Owner};
 use tidegate_matcher::market::TicketSlot;
-use tidegate_model::internal::since;
 use tidegate_model::output::{Item, Output};
 use tidegate_model::policy::Delivery;
 use tidegate_model::record::{ContactRecord, Direction, Exit};
-use tidegate_model::{AccountId, ContactId, CustomerId, ReasonName, SeatId, Timestamp};
+use tidegate_model::{AccountId, ContactId, CustomerId, ReasonName, SeatId, Timestamp, since};
 
 impl Tenant {
     pub(super) fn customer_leaves(&mut self, slot: u32) {

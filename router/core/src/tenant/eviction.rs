@@ -5,10 +5,9 @@
 
 use super::Tenant;
 use super::state::{Conversation, Owner};
-use tidegate_model::internal::since;
 use tidegate_model::name::mix;
 use tidegate_model::output::{LimitKind, Refusal};
-use tidegate_model::{Millis, Timestamp};
+use tidegate_model::{Millis, Timestamp, since};
 
 /// A conversation stays at least this long after its last event: surveys, delivery results and follow-ups come soon.
 const IDLE_MIN: Millis = Millis(600_000);

@@ -7,9 +7,8 @@ use super::dialogue::Start;
 use super::inbound::Asked;
 use super::state::Conversation;
 use tidegate_model::input::{ContactRequest, FirstOwner};
-use tidegate_model::internal::since;
 use tidegate_model::output::{Progress, Refusal};
-use tidegate_model::{Millis, SeatId, Timestamp};
+use tidegate_model::{Millis, SeatId, Timestamp, since};
 
 /// Unless the queue sets `follow_up_within`.
 const FOLLOW_UP_WITHIN: Millis = Millis(120_000);

@@ -18,9 +18,8 @@ use serde::{Deserialize, Serialize};
 use tidegate_matcher::market::{SeatSlot, TicketSlot};
 use tidegate_model::identity::{Evidence, LINKED_MAX, PROOFS_MAX, Witness};
 use tidegate_model::input::{Inbound, InboundAct};
-use tidegate_model::internal::since;
 use tidegate_model::output::{Chain, Item, LimitKind, Outcome, Refusal};
-use tidegate_model::{AccountId, ContactId, ConversationId, EventId, IdentityId, SeatId};
+use tidegate_model::{AccountId, ContactId, ConversationId, EventId, IdentityId, SeatId, since};
 
 /// Rows that are looked at for one to be forgotten when the table is full.
 const FORGET_AMONG: usize = 16;

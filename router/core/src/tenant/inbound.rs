@@ -17,18 +17,16 @@ use crate::policy::wait;
 use crate::timers::Timed;
 use tidegate_matcher::market::{Exclusions, LaneId, SeatSlot, TicketSlot, TicketSpec};
 use tidegate_model::annotation::Annotation;
+use tidegate_model::campaign::AttemptAct;
 use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};
-use tidegate_model::internal::campaign::AttemptAct;
-use tidegate_model::internal::since;
 use tidegate_model::mail::Origin;
 use tidegate_model::output::{About, Gravity, Item, Life, LimitKind, Outcome, Output, Refusal};
 use tidegate_model::provider::Undelivered;
 use tidegate_model::record::Exit;
 use tidegate_model::survey::Word;
 use tidegate_model::task::TaskAction;
-use tidegate_model::{
-    AccountId, ContactId, ConversationId, CustomerId, EventId, Millis, OfferId, QueueName, ReasonName, SeatId, Timestamp,
-};
+use tidegate_model::{AccountId, ContactId, ConversationId, CustomerId, EventId, Millis, OfferId, QueueName, ReasonName, SeatId};
+use tidegate_model::{Timestamp, since};
 
 #[derive(Debug)]
 pub(super) struct Change {

@@ -12,8 +12,8 @@ use crate::policy::wait;
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use tidegate_matcher::market::{LaneId, LaneSpec};
-use tidegate_model::internal::since;
 use tidegate_model::limits::STEPS_MAX;
+use tidegate_model::since;
 
 /// Most lanes of one set.
 const SET_LANES_MAX: u32 = 2 * STEPS_MAX as u32;

@@ -9,8 +9,7 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_matcher::market::{Choice, LaneId, Market, SeatSlot, TicketSlot, canonical};
-use tidegate_model::internal::since;
-use tidegate_model::{Millis, SeatId, Timestamp};
+use tidegate_model::{Millis, SeatId, Timestamp, since};
 
 /// Conversations that one step of an upgrade looks at.
 pub(super) const UPGRADE_BATCH: u32 = 64;

@@ -12,7 +12,7 @@ use crate::routing::{Verdict, steps};
 use crate::timers::{Timed, Timer};
 use alloc::vec::Vec;
 use tidegate_matcher::market::{Choice, LaneId, LaneSpec, SeatSlot, TicketSlot};
-use tidegate_model::internal::campaign::CampaignId;
+use tidegate_model::campaign::CampaignId;
 use tidegate_model::output::{Effect, Output, Progress, SeatNotice};
 use tidegate_model::record::{DecisionRecord, Face};
 use tidegate_model::{ContactId, EffectId, OfferId, SeatId, Timestamp};
@@ -142,7 +142,7 @@ impl Tenant {
     }
 
     /// Whether the tables have a place for an offer and its effect row.
-    pub(crate) fn offer_fits(&self) -> bool {
+    pub fn offer_fits(&self) -> bool {
         self.engagements.room() > 0 && self.effects.room() > 0
     }
 

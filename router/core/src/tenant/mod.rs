@@ -63,12 +63,16 @@ mod video;
 mod views;
 
 pub use access::{AccessChange, SeatAccess};
-#[doc(hidden)]
 pub use accounts::ACCOUNT_REMOVAL;
+pub use ai_changes::ai_timelines;
 pub use assignment_view::{ContactState, ContactStatus};
+pub use behaviours::{EndedContact, Progress, Unfinished, Walk, behaviour_progress, ended_contact, unfinished_behaviours};
 pub use browse::{AccountView, AgentView, ContactView, ConversationView, OwnerRole, SupplyView};
+pub use campaign::{attempt, campaign_pacer, campaigns, is_campaign_contact, ledger_with_campaigns, ringing};
+pub use capacity::free_units;
 pub use digest::Digests;
-pub use identity::{LinkedView, Proof};
+pub use identity::{LinkedView, Proof, holders_of};
+pub use mail::mail_accounts;
 pub use order::{ORDERS_MAX, OrderStage, OrderView};
 pub use residence::{Abode, MOVES_MAX, Move};
 pub use snapshot::RestoreError;
@@ -90,17 +94,15 @@ use alloc::vec::Vec;
 use beside::Beside;
 use residence::Residence;
 use state::{Account, Conversation, Customer, EffectRow, Engagement, Extra, HeldBack, LaneSet, NOWHERE, Owner, Seat, Step};
-use tidegate_matcher::internal::reserved;
 use tidegate_matcher::market::{CROWD, Market, MarketLimits};
 use tidegate_matcher::primitive::prefetch_whole;
-use tidegate_model::codec;
+use tidegate_matcher::reserved;
+use tidegate_model::behaviour::{BehaviourId, Step as BehaviourStep};
 use tidegate_model::input::Input;
-use tidegate_model::internal::behaviour::{BehaviourId, Step as BehaviourStep};
-use tidegate_model::internal::since;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Chain, LimitKind, Outcome, Output, Refusal, Swift};
 use tidegate_model::record::Exit;
-use tidegate_model::{AccountId, ContactId, ConversationId, Millis, OfferId, SeatId, Seq, TenantId, Timestamp};
+use tidegate_model::{AccountId, ContactId, ConversationId, Millis, OfferId, SeatId, Seq, TenantId, Timestamp, codec, since};
 
 /// The part of a tenant's fuel that an input may spend while earlier work waits: 16 units of 2,048, so that a batch of 256
 /// such inputs costs about two ticks.
@@ -764,5 +766,15 @@ impl Tenant {
             self.ticket_owner.resize(ticket as usize + 1, NOWHERE);
         }
         self.ticket_owner[ticket as usize] = conversation;
+    }
+
+    /// The latest entry that a tenant has begun to handle.
+    pub const fn latest_seq(&self) -> Seq {
+        self.seq
+    }
+
+    /// A tenant's current limits.
+    pub const fn limits(&self) -> Limits {
+        self.limits
     }
 }

@@ -10,9 +10,8 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
-use tidegate_model::internal::since;
 use tidegate_model::name::{symbol, written_symbol};
-use tidegate_model::{ConversationId, Level, QueueName, SkillName};
+use tidegate_model::{ConversationId, Level, QueueName, SkillName, since};
 
 /// New names between two sweeps.
 const RECENT_MAX: usize = 1_024;

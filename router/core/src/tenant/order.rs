@@ -11,11 +11,10 @@ use super::state::{Conversation, Extra, Owner, Step};
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_model::input::FirstOwner;
-use tidegate_model::internal::since;
 use tidegate_model::name::mix;
 use tidegate_model::output::{Item, Life, LimitKind, Output, Refusal};
 use tidegate_model::survey::{Question, Questions, Word};
-use tidegate_model::{ClaimId, ContactId, ConversationId, Millis, QueueName, ReasonName, SeatId, Timestamp};
+use tidegate_model::{ClaimId, ContactId, ConversationId, Millis, QueueName, ReasonName, SeatId, Timestamp, since};
 
 /// Most open orders of a tenant; of its conversations they may be an eighth.
 pub const ORDERS_MAX: u32 = 1 << 16;

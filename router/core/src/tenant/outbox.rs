@@ -8,12 +8,11 @@
 use super::{Delta, Tenant};
 use tidegate_model::codec::{self};
 use tidegate_model::input::{EffectResult, EffectResults};
-use tidegate_model::internal::since;
 use tidegate_model::limits::EFFECT_RESULTS_MAX;
 use tidegate_model::output::{Effect, Item, Refusal};
 use tidegate_model::policy::Delivery;
 use tidegate_model::provider::Undelivered;
-use tidegate_model::{AccountId, ConversationId, EffectId, Millis};
+use tidegate_model::{AccountId, ConversationId, EffectId, Millis, since};
 
 /// How long an attempt may stay unanswered, in log time, except for e-mail.
 const ATTEMPT: Millis = Millis(60_000);

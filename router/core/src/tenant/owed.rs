@@ -6,11 +6,10 @@ use super::Tenant;
 use super::inbound::idle_close_after;
 use super::state::{Conversation, Owner};
 use crate::policy::plan::Plan;
-use tidegate_model::internal::since;
 use tidegate_model::output::{Item, RequeueReason};
 use tidegate_model::policy::AutoClose;
 use tidegate_model::record::Exit;
-use tidegate_model::{ContactId, SeatId, Timestamp};
+use tidegate_model::{ContactId, SeatId, Timestamp, since};
 
 impl Tenant {
     /// Whether the conversation's open contact is owed work. Tasks and calls never are.

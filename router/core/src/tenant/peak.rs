@@ -10,10 +10,9 @@ use crate::policy::check::SPAN_MAX;
 use crate::policy::peak::Queues;
 use crate::policy::plan::Plan;
 use crate::policy::{PeakOffer, PeakPlan};
-use tidegate_model::internal::since;
 use tidegate_model::name::symbol;
 use tidegate_model::output::{Chain, Item, Refusal};
-use tidegate_model::{Millis, QueueName, ReasonName, SeatId, Timestamp};
+use tidegate_model::{Millis, QueueName, ReasonName, SeatId, Timestamp, since};
 
 impl Tenant {
     /// The peak plans of the active policy.

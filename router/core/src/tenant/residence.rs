@@ -20,10 +20,9 @@ use alloc::vec::Vec;
 use core::mem::{replace, take};
 use serde::{Deserialize, Serialize};
 use tidegate_model::input::{Admin, Input, MoveAct};
-use tidegate_model::internal::since;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{LimitKind, Moved, Outcome, Output, Refusal};
-use tidegate_model::{CellId, ContactId, Seq, TenantId, Timestamp};
+use tidegate_model::{CellId, ContactId, Seq, TenantId, Timestamp, since};
 
 /// Moves of one tenant at most.
 pub const MOVES_MAX: usize = 1_000;

@@ -24,7 +24,7 @@ impl Tenant {
         self.customers.set_limit(limits.customers);
         self.customer_index.grow(limits.customers);
         self.market.set_limits(Self::market_limits(&limits));
-        tidegate_matcher::internal::grow(&mut self.ticket_owner, limits.tickets as usize);
+        tidegate_matcher::grow(&mut self.ticket_owner, limits.tickets as usize);
         self.dedup.grow(limits.dedup_events);
         self.timers.reserve(Self::timer_room(&limits));
         self.backlog.reserve_exact((limits.pending_inputs as usize).saturating_sub(self.backlog.len()));

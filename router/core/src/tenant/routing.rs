@@ -9,10 +9,9 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_matcher::market::{SeatSlot, TicketSlot};
-use tidegate_model::SeatId;
-use tidegate_model::internal::since;
 use tidegate_model::output::Progress;
 use tidegate_model::output::{Chain, Rescind};
+use tidegate_model::{SeatId, since};
 
 /// The state of these rules.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]

@@ -15,13 +15,12 @@ use crate::policy::capacity::UNITS_MAX;
 use crate::timers::Timed;
 use tidegate_matcher::market::{Choice, Place, SeatSlot, TicketSlot};
 use tidegate_model::input::{SeatAct, SeatInput, TransferTo};
-use tidegate_model::internal::since;
 use tidegate_model::mail::Origin;
 use tidegate_model::output::{
     HandOverReason, Item, LimitKind, Outcome, Output, Presence, Progress, Refusal, RequeueReason, Rescind, Role, SeatNotice,
 };
 use tidegate_model::record::{Direction, Exit, Face};
-use tidegate_model::{ClaimId, ClassName, CommandId, ContactId, ConversationId, OfferId, ReasonName, SeatId, Timestamp};
+use tidegate_model::{ClaimId, ClassName, CommandId, ContactId, ConversationId, OfferId, ReasonName, SeatId, Timestamp, since};
 
 #[derive(Debug)]
 pub(super) struct Change {

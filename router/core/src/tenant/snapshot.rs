@@ -22,9 +22,8 @@ use alloc::vec::Vec;
 use serde::de::DeserializeOwned;
 use thiserror::Error;
 use tidegate_matcher::market::Market;
-use tidegate_model::TenantId;
-use tidegate_model::internal::since;
 use tidegate_model::limits::Limits;
+use tidegate_model::{TenantId, since};
 
 const FORMAT: u8 = 10;
 

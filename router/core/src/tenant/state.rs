@@ -12,7 +12,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 use tidegate_matcher::market::Skill;
 use tidegate_matcher::primitive::prefetch_whole;
-use tidegate_model::internal::campaign::CampaignId;
+use tidegate_model::campaign::CampaignId;
 use tidegate_model::limits::REQUEST_SKILLS_MAX;
 use tidegate_model::name::symbol;
 use tidegate_model::output::{Effect, Outcome, Presence};

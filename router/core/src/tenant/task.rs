@@ -8,11 +8,10 @@ use crate::policy::plan::Plan;
 use alloc::vec::Vec;
 use tidegate_matcher::market::TicketSlot;
 use tidegate_model::input::{ContactRequest, FirstOwner};
-use tidegate_model::internal::since;
 use tidegate_model::output::{Item, LimitKind, Output, Progress, Refusal, Rescind};
 use tidegate_model::record::Exit;
 use tidegate_model::task::{Skills, TASK_DURATION_MAX, Task, TaskAction};
-use tidegate_model::{ClassName, ContactId, ConversationId, Millis, QueueName, ReasonName, SeatId, Timestamp};
+use tidegate_model::{ClassName, ContactId, ConversationId, Millis, QueueName, ReasonName, SeatId, Timestamp, since};
 
 /// `data` is the transcript item that holds the caller's data.
 #[derive(Debug)]

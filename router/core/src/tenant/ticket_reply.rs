@@ -8,10 +8,9 @@ use super::dialogue::Dialogue;
 use super::order::ANSWERED_WITHIN;
 use super::state::Owner;
 use serde::{Deserialize, Serialize};
-use tidegate_model::internal::since;
 use tidegate_model::output::Item;
 use tidegate_model::provider::Undelivered;
-use tidegate_model::{ConversationId, SeatId};
+use tidegate_model::{ConversationId, SeatId, since};
 
 /// The last reply of an open ticket.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]

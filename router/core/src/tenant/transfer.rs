@@ -5,9 +5,8 @@ use super::inbound::Asked;
 use super::state::NOWHERE;
 use tidegate_model::hours::CLOSED;
 use tidegate_model::input::TransferTo;
-use tidegate_model::internal::since;
 use tidegate_model::output::Refusal;
-use tidegate_model::{ClassName, SeatId};
+use tidegate_model::{ClassName, SeatId, since};
 
 impl Tenant {
     /// Whether the claim is on a task, a ticket or an e-mail, so that no customer waits on the line for it.

@@ -9,9 +9,9 @@ use super::{Entry, Timed};
 use alloc::vec::Vec;
 use serde::ser::SerializeSeq;
 use serde::{Serialize, Serializer};
-use tidegate_matcher::internal::{grow, reserved};
 use tidegate_matcher::primitive::prefetch_slice;
 use tidegate_matcher::room::touch_spare;
+use tidegate_matcher::{grow, reserved};
 use tidegate_model::Timestamp;
 
 /// Runs that can still grow.

@@ -4,11 +4,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use tidegate_core::tenant::AccessChange;
 use tidegate_core::{Guard, Tenant, payload};
 use tidegate_model::input::{Admin, Input, SeatAct, SeatInput};
-use tidegate_model::internal::since;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Outcome, Output, Refusal};
 use tidegate_model::policy::AgentProfile;
-use tidegate_model::{CommandId, SeatId, Seq, TenantId, Timestamp};
+use tidegate_model::{CommandId, SeatId, Seq, TenantId, Timestamp, since};
 
 const SEAT: SeatId = SeatId(3);
 

@@ -4,9 +4,8 @@ use crate::help_desk::refusal;
 use crate::scenario::{Floor, PLAIN, WEB};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::input::{Admin, InboundAct, Input, SeatAct};
-use tidegate_model::internal::since;
 use tidegate_model::output::{HandOver, HandOverReason, Item, Output, Progress, Refusal};
-use tidegate_model::{ClaimId, ClassName, QueueName, ReasonName};
+use tidegate_model::{ClaimId, ClassName, QueueName, ReasonName, since};
 
 const SALES: QueueName = QueueName::of("sales");
 

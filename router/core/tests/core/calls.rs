@@ -6,10 +6,10 @@ use tidegate_core::Tenant;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::call::{Call, CallEvent};
 use tidegate_model::input::{Admin, InboundAct, Input, SeatAct};
-use tidegate_model::internal::{FORWARDED, since};
+use tidegate_model::name::FORWARDED;
 use tidegate_model::output::{Outcome, Presence, Refusal};
 use tidegate_model::record::Exit;
-use tidegate_model::{ConversationId, NodeId, SeatId};
+use tidegate_model::{ConversationId, NodeId, SeatId, since};
 
 const WEEK: u64 = 7 * 86_400_000;
 

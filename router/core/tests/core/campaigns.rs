@@ -3,14 +3,13 @@
 use crate::scenario::{Floor, PLAIN, PUSH, WEB};
 use AttemptAct::{Answered, Dial, End, Late, Skip};
 use AttemptResult::*;
-use tidegate_core::internal::{attempt, campaigns, ringing};
+use tidegate_core::tenant::{attempt, campaigns, ringing};
 use tidegate_model::call::{Call, CallEvent};
+use tidegate_model::campaign::*;
 use tidegate_model::input::{Admin, ContactRequest, InboundAct, Input, SeatAct, TransferTo};
-use tidegate_model::internal::campaign::*;
-use tidegate_model::internal::since;
 use tidegate_model::output::{Item, LimitKind, Outcome, Output, Refusal};
 use tidegate_model::record::Exit;
-use tidegate_model::{ClaimId, ConversationId, NodeId, QueueName, ReasonName, SeatId};
+use tidegate_model::{ClaimId, ConversationId, NodeId, QueueName, ReasonName, SeatId, since};
 
 const NODE: NodeId = NodeId(1);
 const PAUSE: SeatAct<'_> = SeatAct::Pause { reason: ReasonName::NONE };

@@ -6,10 +6,10 @@ use std::collections::VecDeque;
 use tidegate_core::{SEM_VERSION, Tenant};
 use tidegate_harness::audit::RigConfig;
 use tidegate_model::input::{Admin, ContactRequest, FirstOwner, Inbound, InboundAct, Input, SeatAct, SeatInput};
-use tidegate_model::internal::{since, size};
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Outcome, Output, Refusal, SeatNotice};
 use tidegate_model::{ClaimId, CommandId, ConversationId, CustomerId, EventId, OfferId, SeatId, Seq, TenantId, Timestamp, codec};
+use tidegate_model::{since, size};
 
 const TINY: Limits =
     Limits { conversations: 64, tickets: 8, seats: 20, engagements: 16, customers: 16, dedup_events: 256, ..Limits::SMALL };
@@ -40,7 +40,7 @@ fn a_tenant_that_grows_under_load_loses_nothing_and_replays_equal() {
     let offered = run.tenant.ledger().offered;
 
     administer(&mut run, Admin::Limits(Limits::SMALL));
-    assert_eq!(tidegate_core::internal::limits(&run.tenant), Limits::SMALL);
+    assert_eq!(run.tenant.limits(), Limits::SMALL);
     assert_eq!((run.tenant.conversations(), run.tenant.ledger().offered), (TINY.conversations, offered));
     assert_eq!(run.tenant.check(), Ok(()));
     snapshots.push((run.log.len(), snapshot(&run.tenant)));

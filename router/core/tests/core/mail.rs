@@ -5,10 +5,9 @@ use crate::support::guard;
 use tidegate_core::{Tenant, policy};
 use tidegate_model::file::{FileHash, FileRef};
 use tidegate_model::input::{Admin, ContactRequest, InboundAct, Input, SeatAct};
-use tidegate_model::internal::since;
 use tidegate_model::mail::{Mail, Origin};
 use tidegate_model::output::{Effect, Outcome, Refusal};
-use tidegate_model::{SeatId, Timestamp};
+use tidegate_model::{SeatId, Timestamp, since};
 
 const HOUR: u64 = 3_600_000;
 

@@ -6,10 +6,9 @@ use tidegate_core::tenant::MOVES_MAX;
 use tidegate_core::{Abode, Tenant};
 use tidegate_harness::audit::RigConfig;
 use tidegate_model::input::{Admin, InboundAct, Input, MoveAct, SeatAct};
-use tidegate_model::internal::since;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Effect, LimitKind, Moved, Outcome, Output, Refusal};
-use tidegate_model::{CellId, ContactId, Millis, SeatId, Seq, TenantId, Timestamp, codec};
+use tidegate_model::{CellId, ContactId, Millis, SeatId, Seq, TenantId, Timestamp, codec, since};
 
 const DONE: Outcome = Outcome::Done { contact: ContactId::NONE, n: 0 };
 const REPEATED: Outcome = Outcome::Duplicate { n: 0 };

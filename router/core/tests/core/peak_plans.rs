@@ -4,10 +4,9 @@ use crate::scenario::{Floor, PLAIN};
 use crate::support::{guard, replay};
 use tidegate_core::{Tenant, policy};
 use tidegate_model::input::{Admin, ContactRequest, Input, SeatAct};
-use tidegate_model::internal::since;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{HandOver, Item, Outcome, Output, Refusal};
-use tidegate_model::{ClassName, Millis, QueueName, ReasonName};
+use tidegate_model::{ClassName, Millis, QueueName, ReasonName, since};
 
 const MINUTE: u64 = 60_000;
 const SALES: QueueName = QueueName::of("sales");

@@ -1,7 +1,6 @@
 //! The policy file: each mistake gets file, line, field, what was expected and the nearest valid name.
 
-use tidegate_core::internal::parse_with_desk;
-use tidegate_core::policy::WholePolicy;
+use tidegate_core::policy::{WholePolicy, parse_with_desk};
 use tidegate_harness::audit::{OTHER_POLICY, POLICY};
 use tidegate_model::limits::STEPS_MAX;
 

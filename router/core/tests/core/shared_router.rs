@@ -4,8 +4,7 @@ use crate::embed::POLICY;
 use proptest::prelude::*;
 use std::sync::Barrier;
 use std::time::Duration;
-use tidegate_core::embed::{Agent, Call, Contact, Event, Limits, Router, SharedRouter};
-use tidegate_core::internal::share_with_log;
+use tidegate_core::embed::{Agent, Call, Contact, Event, Limits, Router, SharedRouter, share_with_log};
 
 const QUEUES: [&str; 3] = ["help", "sales", "brief"];
 

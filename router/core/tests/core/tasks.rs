@@ -5,14 +5,12 @@ use crate::support::{Run, apply, guard, nightly, replay};
 use tidegate_core::{ContactView, Tenant, policy};
 use tidegate_harness::audit::{OTHER_POLICY, POLICY, RigConfig};
 use tidegate_model::input::{Admin, ContactRequest, Inbound, InboundAct, Input, SeatAct};
-use tidegate_model::internal::since;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::record::Exit;
 use tidegate_model::task::{Skills, Task, TaskAction};
-use tidegate_model::{
-    ClassName, ContactId, ConversationId, EventId, Level, QueueName, ReasonName, SeatId, SkillName, TenantId, codec,
-};
+use tidegate_model::{ClassName, ContactId, ConversationId, EventId, Level, QueueName, ReasonName, SeatId, SkillName, TenantId};
+use tidegate_model::{codec, since};
 
 const TEXT: &str = "name = 'p'\ndefault_queue = 'sales'\ndefault_class = 'regular'\nskills = ['english']
 class = [{ name = 'regular' }, { name = 'gold', head_start = '1min' }]

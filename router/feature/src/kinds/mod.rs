@@ -153,7 +153,7 @@ mod tests {
     fn the_record_store_has_every_kind_that_is_a_tenants_own() {
         for number in 0..=u8::MAX {
             let is_merged = Kind::of(number).is_some_and(|kind| kind.scope != Scope::Tenant);
-            assert_eq!(tidegate_store::internal::records::is_merged(number), is_merged, "{number}");
+            assert_eq!(tidegate_store::documents::is_merged(number), is_merged, "{number}");
         }
     }
 

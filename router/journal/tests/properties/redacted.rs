@@ -1,7 +1,6 @@
 //! Redaction: one group's records are overwritten, and all others keep their bytes and positions, whenever the power is cut.
 
-use tidegate_journal::internal::redact;
-use tidegate_journal::{FaultyDisk, Journal, Position};
+use tidegate_journal::{FaultyDisk, Journal, Position, redact};
 
 use crate::support::{Sent, read_all, small_options, write};
 

@@ -43,6 +43,7 @@ pub use bounds::{
     SHARE_WEIGHT_MAX_MS, WEIGHT_MAX_MS, check_cost, level_units_max,
 };
 pub use codec::DecodeError;
+pub use direct::{allows_direct, assign_or_insert, give_and_assign};
 pub use explain::{Bar, Candidate, Change, Field};
 pub use need::{CLAUSES_MAX, Clause, Need};
 pub use types::{

@@ -1,7 +1,7 @@
 //! The encoding of a behaviour's [`Step`]: its numbers, its timers behind their length, then its entries.
 
 use super::{CodecError, Reader, Writer};
-use crate::internal::behaviour::{BehaviourId, Step, pack};
+use crate::behaviour::{BehaviourId, Step, pack};
 
 impl Writer<'_> {
     pub(super) fn step(&mut self, step: &Step<'_>) {

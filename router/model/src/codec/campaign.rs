@@ -1,7 +1,7 @@
 //! The encodings of a [`CampaignAct`] and an [`AttemptAct`]: a number, then the fields.
 
 use super::{CodecError, Reader, Writer};
-use crate::internal::campaign::{AttemptAct, AttemptKey, AttemptResult, CampaignAct, CampaignId, Mode, Pacing};
+use crate::campaign::{AttemptAct, AttemptKey, AttemptResult, CampaignAct, CampaignId, Mode, Pacing};
 use crate::{Millis, NodeId, QueueName, SeatId};
 
 const PUT: u8 = 0;

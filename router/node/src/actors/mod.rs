@@ -40,6 +40,7 @@ use cell_port::Back;
 pub use config::{EventJump, EventJumps, LiveConfig, Withhold};
 use conversation::Conversations;
 use delivery::{Deliveries, DeliveryLoop};
+pub use dispatch::Outputs;
 use outbox::Outboxes;
 use root::{Tree, Warden};
 use seat::Seats;
@@ -51,6 +52,8 @@ use tidegate_cell::cell::CellHandle;
 use tidegate_cell::gauge::Gauges;
 use tidegate_cluster::Cluster;
 use tidegate_cluster::Hint;
+use tidegate_core::Ledger;
+use tidegate_core::tenant::QueueView;
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
 use tidegate_model::name::QueueName;
 use tidegate_model::port::{Egress, OfferContext, Replies, SeatSink, Standing, Watch};
@@ -232,7 +235,6 @@ impl Live {
     }
 
     /// Has `engaged` told the conversation of every offer and assignment; once. It must not block.
-    #[doc(hidden)]
     pub fn on_engaged(&self, engaged: impl Fn(TenantId, ConversationId) + Send + Sync + 'static) {
         self.inner.dispatch.engaged.get_or_init(|| Box::new(engaged));
     }
@@ -279,13 +281,11 @@ impl Live {
     }
 
     /// What was counted of contacts and wrap-ups since the start.
-    #[doc(hidden)]
     pub fn tallies(&self) -> &Tallies {
         &self.inner.tallies
     }
 
     /// Since when the longest waiting contact of each queue waits, where somebody does.
-    #[doc(hidden)]
     pub fn oldest(&self, tenant: TenantId) -> Vec<(QueueName, Timestamp)> {
         self.inner.standings.oldest(tenant)
     }
@@ -299,15 +299,18 @@ impl Live {
         self.inner.standings.add_set_aside(tenant, queues);
     }
 
-    pub(crate) fn earliest_entries(&self, tenant: TenantId) -> Vec<(QueueName, Timestamp)> {
+    /// When the longest current wait of each queue began. A transfer begins a new wait.
+    pub fn earliest_entries(&self, tenant: TenantId) -> Vec<(QueueName, Timestamp)> {
         self.inner.standings.earliest_entries(tenant)
     }
 
-    pub(crate) fn entered_at(&self, tenant: TenantId, conversation: ConversationId) -> Option<Timestamp> {
+    /// When a waiting contact's current wait began.
+    pub fn entered_at(&self, tenant: TenantId, conversation: ConversationId) -> Option<Timestamp> {
         self.inner.standings.entered_at(tenant, conversation)
     }
 
-    pub(crate) fn pending_by_account(&self, tenant: TenantId) -> std::collections::BTreeMap<tidegate_model::AccountId, u32> {
+    /// How many of each account's contacts in service are pending or snoozed.
+    pub fn pending_by_account(&self, tenant: TenantId) -> std::collections::BTreeMap<tidegate_model::AccountId, u32> {
         self.inner.standings.pending_by_account(tenant)
     }
 
@@ -496,6 +499,14 @@ impl Live {
         let nurseries = [tree.conversations.nursery().cell(), tree.seats.nursery().cell(), tree.outboxes.nursery().cell()];
         for nursery in nurseries.into_iter().flatten() {
             drop(nursery.kill_and_wait(None).await);
+        }
+    }
+
+    /// Makes the queues' lengths add up to the ledger's waiting contacts. A tenant's own lengths leave out those that are set
+    /// aside, for instance for an assignee who is signed out. O(queues).
+    pub fn add_set_aside(&self, tenant: TenantId, ledger: &Ledger, queues: &mut [QueueView]) {
+        if queues.iter().map(|queue| u64::from(queue.waiting)).sum::<u64>() < ledger.waiting + ledger.in_offer {
+            self.add_set_aside(tenant, queues);
         }
     }
 }

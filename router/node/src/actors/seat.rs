@@ -24,8 +24,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::SystemTime;
 use tidegate_cell::gauge::Gauges;
+use tidegate_model::Told;
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
-use tidegate_model::internal::Told;
 use tidegate_model::output::{Presence, SeatNotice};
 use tidegate_model::port::{Replies, SeatSink, Watch};
 

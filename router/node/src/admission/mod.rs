@@ -13,6 +13,7 @@ mod probe;
 pub(crate) mod waiting_line;
 
 pub use limiter::TenantCounts;
+pub use waiting_line::Turn;
 
 use limiter::Limiter;
 use parking_lot::{Mutex, RwLock};
@@ -24,7 +25,7 @@ use std::time::{Duration, Instant};
 use tidegate_cell::gauge::Gauges;
 use tidegate_model::{AccountId, Millis, TenantId};
 use tokio::runtime::Handle;
-use waiting_line::{Turn, WaitingLines};
+use waiting_line::WaitingLines;
 
 /// The time between two probes of the runtime.
 const PROBE_EVERY: Duration = Duration::from_millis(25);
@@ -168,7 +169,7 @@ impl Admission {
     }
 
     /// A priority account never has a waiting line.
-    pub(crate) fn turn(&self, tenant: TenantId, account: AccountId) -> Option<Turn> {
+    pub fn turn(&self, tenant: TenantId, account: AccountId) -> Option<Turn> {
         if self.has_priority(tenant, account) {
             return None;
         }
@@ -176,7 +177,8 @@ impl Admission {
         self.lines.lock().turn((tenant, account), pressure)
     }
 
-    pub(crate) fn count_called(&self, tenant: TenantId, account: AccountId) {
+    /// Counts an attempt of a visitor whose turn has come. These attempts set the line's pace.
+    pub fn count_called(&self, tenant: TenantId, account: AccountId) {
         self.lines.lock().count_attempt((tenant, account));
     }
 
@@ -186,7 +188,7 @@ impl Admission {
     }
 
     /// Gives a tenant a weight and priority accounts. Without a weight it is removed, unless it was listed at the start.
-    pub(crate) fn set_share(&self, tenant: TenantId, weight: Option<u32>, priority: &[AccountId]) {
+    pub fn set_share(&self, tenant: TenantId, weight: Option<u32>, priority: &[AccountId]) {
         self.limiter.lock().set_weight(tenant, weight.or(self.config.weights.contains_key(&tenant).then_some(1)));
         let mut accounts = self.priority_accounts.write();
         accounts.retain(|(own, _)| *own != tenant);

@@ -5,14 +5,14 @@ use crate::node::NodeHandle;
 use futures_util::FutureExt as _;
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
-use tidegate_cell::internal::submit_in_term;
-use tidegate_core::internal::{Progress, behaviour_progress};
+use tidegate_cell::cell::submit_in_term;
+use tidegate_core::tenant::{Progress, behaviour_progress};
+use tidegate_model::behaviour::{BehaviourId, Timers};
 use tidegate_model::input::{Inbound, Input};
-use tidegate_model::internal::behaviour::{self, BehaviourId, Timers};
 use tidegate_model::name::symbol;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{Ingress as _, PortError};
-use tidegate_model::{AccountId, ConversationId, CustomerId, EventId, TenantId, Term, Timestamp};
+use tidegate_model::{AccountId, ConversationId, CustomerId, EventId, TenantId, Term, Timestamp, behaviour};
 use tokio::time::timeout;
 
 /// Items of one read.

@@ -10,7 +10,7 @@ use crate::node::NodeHandle;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
-use tidegate_core::internal::{Unfinished, Walk, unfinished_behaviours};
+use tidegate_core::tenant::{Unfinished, Walk, unfinished_behaviours};
 use tidegate_model::output::{Item, Output};
 use tidegate_model::port::PortError;
 use tidegate_model::{ConversationId, Millis, TenantId, Term, Timestamp};

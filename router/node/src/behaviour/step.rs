@@ -3,11 +3,11 @@
 use super::StepError;
 use crate::node::ports::check_inbound;
 use std::time::Duration;
+use tidegate_model::behaviour::{INPUTS_MAX, TIMER_NAME_BYTES_MAX, TIMERS_MAX, Timers};
 use tidegate_model::input::{Inbound, InboundAct};
-use tidegate_model::internal::behaviour::{self, INPUTS_MAX, TIMER_NAME_BYTES_MAX, TIMERS_MAX, Timers};
 use tidegate_model::limits::BODY_BYTES_MAX;
 use tidegate_model::output::About;
-use tidegate_model::{AccountId, ConversationId, CustomerId, EventId, Millis, TenantId, Timestamp};
+use tidegate_model::{AccountId, ConversationId, CustomerId, EventId, Millis, TenantId, Timestamp, behaviour};
 
 /// Stands for the conversation's account until the step is logged.
 const ANY_ACCOUNT: AccountId = AccountId(u32::MAX);

@@ -9,7 +9,6 @@ mod cells;
 
 pub use cells::FilesByCell;
 pub use tidegate_store::blobs::*;
-#[doc(hidden)]
 pub use tidegate_store::wall_ms;
 
 use crate::node::{Archive, NodeHandle};
@@ -21,8 +20,7 @@ use std::time::Duration;
 use store::{Reading, Upload};
 use tidegate_cell::cell::LogError;
 use tidegate_cell::transcript::Transcripts;
-use tidegate_cluster::internal::{DraftStore, Residence, share_drafts};
-use tidegate_cluster::{Cluster, Rack};
+use tidegate_cluster::{Cluster, DraftStore, Rack, Residence, share_drafts};
 use tidegate_journal::Disk;
 use tidegate_model::file::{BlobError, BlobPart, BlobReader, BlobWriter, Blobs, FileFacts, FileHash, FileOwner};
 use tidegate_model::ids::{ConversationId, TenantId};
@@ -271,11 +269,11 @@ fn named(transcripts: &Transcripts, archive: Option<&Arc<dyn Archive>>, file: Re
 
 impl<D: Disk> DraftStore for Shown<D> {
     fn drafts(&self, tenant: TenantId, conversation: ConversationId) -> Vec<FileHash> {
-        tidegate_store::internal::drafts(&self.store, tenant, conversation)
+        tidegate_store::blobs::store::drafts(&self.store, tenant, conversation)
     }
 
     fn discard_drafts(&self, tenant: TenantId, conversation: ConversationId, drafts: &[FileHash]) -> io::Result<()> {
-        tidegate_store::internal::discard_drafts(&self.store, tenant, conversation, drafts)
+        tidegate_store::blobs::store::discard_drafts(&self.store, tenant, conversation, drafts)
     }
 }
 
@@ -427,10 +425,8 @@ impl<D: Disk> Blobs for Files<D> {
 
     fn drafts(&self, tenant: TenantId, conversation: ConversationId) -> BoxFuture<Result<Vec<FileHash>, BlobError>> {
         match self.cluster().cloned() {
-            Some(cluster) => {
-                Box::pin(async move { tidegate_cluster::internal::drafts(&cluster, tenant, conversation).await.ok_or(AGAIN) })
-            }
-            None => self.blocking(move |inner| Ok(tidegate_store::internal::drafts(&inner.store, tenant, conversation))),
+            Some(cluster) => Box::pin(async move { tidegate_cluster::drafts(&cluster, tenant, conversation).await.ok_or(AGAIN) }),
+            None => self.blocking(move |inner| Ok(tidegate_store::blobs::store::drafts(&inner.store, tenant, conversation))),
         }
     }
 
@@ -441,11 +437,14 @@ impl<D: Disk> Blobs for Files<D> {
         drafts: Vec<FileHash>,
     ) -> BoxFuture<Result<(), BlobError>> {
         match self.cluster().cloned() {
-            Some(cluster) => Box::pin(async move {
-                tidegate_cluster::internal::discard_drafts(&cluster, tenant, conversation, &drafts).await.ok_or(AGAIN)
-            }),
+            Some(cluster) => {
+                Box::pin(
+                    async move { tidegate_cluster::discard_drafts(&cluster, tenant, conversation, &drafts).await.ok_or(AGAIN) },
+                )
+            }
             None => self.blocking(move |inner| {
-                tidegate_store::internal::discard_drafts(&inner.store, tenant, conversation, &drafts).map_err(|_| BlobError::Failed)
+                tidegate_store::blobs::store::discard_drafts(&inner.store, tenant, conversation, &drafts)
+                    .map_err(|_| BlobError::Failed)
             }),
         }
     }

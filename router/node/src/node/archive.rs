@@ -11,11 +11,11 @@ use std::time::Duration;
 use tidegate_cell::transcript::READ_MAX;
 use tidegate_model::file::{FileFacts, FileHash};
 use tidegate_model::ids::{ConversationId, SeatId, TenantId};
-use tidegate_model::internal::unavailable::{TRY_LATER, is_placeholder, placeholder, whole};
 use tidegate_model::name::QueueName;
 use tidegate_model::output::Item;
 use tidegate_model::port::{ERASED, Ingress, PortError, TranscriptItem};
 use tidegate_model::time::Timestamp;
+use tidegate_model::unavailable::{TRY_LATER, is_placeholder, placeholder, whole};
 use tidegate_store::blobs::Reference;
 
 /// A history that takes longer counts as unavailable, because a desk's other conversations wait meanwhile.
@@ -65,7 +65,6 @@ pub trait Archive: ReadRights + Send + Sync + 'static {
 
 impl Cells {
     /// Gives all cells their history. The first one given stays.
-    #[doc(hidden)]
     pub fn archive_in(&self, archive: &Arc<dyn Archive>) {
         for part in self.all() {
             let _first = part.inner.archive.set(Arc::clone(archive));
@@ -116,7 +115,6 @@ impl NodeHandle {
     /// knows and that has no key.
     ///
     /// Channels do not get such a one: if its customer writes again, its numbers begin anew.
-    #[doc(hidden)]
     pub async fn any_transcript(
         &self,
         tenant: TenantId,

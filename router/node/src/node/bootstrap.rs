@@ -95,7 +95,7 @@ pub(super) async fn bootstrap(node: &NodeHandle, config: TenantConfig) -> Result
     }
     let mut agents = config.agents;
     // A configuration that raises the size may also list more agents than the old size holds.
-    let seats = node.query(tenant, |machine| tidegate_core::internal::limits(machine).seats).await;
+    let seats = node.query(tenant, |machine| machine.limits().seats).await;
     if seats.is_ok_and(|seats| agents.len() > seats as usize) {
         let _or_refused_below = super::growth::grow_tenant(node, tenant, config.limits).await;
     }

@@ -28,7 +28,7 @@ pub struct Shared {
     /// The rules on attributes; `None` without the text.
     pub routes: Option<Vec<policy::Route>>,
     /// The settings that concern e-mail.
-    pub mail: tidegate_core::internal::DeskMail,
+    pub mail: tidegate_core::policy::DeskMail,
     queues: Arc<[CatalogueQueue]>,
     orders: Arc<[String]>,
 }
@@ -55,7 +55,6 @@ impl NodeHandle {
     }
 
     /// What the active policy's text says beyond the compiled policy.
-    #[doc(hidden)]
     pub async fn policy_extras(&self, tenant: TenantId) -> Option<Arc<Shared>> {
         self.cached_catalogue(tenant, self.ask(tenant, Tenant::policy_hash).await?).await
     }
@@ -79,7 +78,7 @@ impl NodeHandle {
             Box::pin(async move {
                 let node = node.upgrade()?;
                 let shared = node.read_catalogue(tenant, node.ask(tenant, Tenant::policy_hash).await?).await?;
-                let accounts = node.ask(tenant, tidegate_core::internal::mail_accounts).await?;
+                let accounts = node.ask(tenant, tidegate_core::tenant::mail_accounts).await?;
                 let tickets = node.ask(tenant, |machine| machine.orders().iter().map(|order| order.conversation).collect()).await?;
                 Some((shared.desk, MailTargets { within: shared.mail.targets, accounts }, tickets))
             })
@@ -90,7 +89,6 @@ impl NodeHandle {
     }
 
     /// The `[desk]` table of the policy that is active.
-    #[doc(hidden)]
     pub async fn desk(&self, tenant: TenantId) -> Option<Arc<Desk>> {
         let hash = self.ask(tenant, Tenant::policy_hash).await?;
         self.read_catalogue(tenant, hash).await.map(|shared| shared.desk)
@@ -113,8 +111,8 @@ impl NodeHandle {
             None => None,
         };
         let routes = text.as_deref().map(policy::routes);
-        let mail = text.as_deref().map(tidegate_core::internal::desk_mail).unwrap_or_default();
-        let whole = text.and_then(|text| tidegate_core::internal::parse_with_desk("policy", &text).ok());
+        let mail = text.as_deref().map(tidegate_core::policy::desk_mail).unwrap_or_default();
+        let whole = text.and_then(|text| tidegate_core::policy::parse_with_desk("policy", &text).ok());
         Some(Shared {
             hash,
             read_at: Instant::now(),

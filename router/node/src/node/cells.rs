@@ -8,6 +8,7 @@ use super::NodeHandle;
 use super::watchers::Watchers;
 use crate::actors::{DeskMemory, SeatKey};
 use crate::admission::Admission;
+use crate::node::{CreateTenantError, TenantConfig};
 use futures_util::future::join_all;
 use std::sync::Arc;
 use tidegate_cell::cell::DrainError;
@@ -93,7 +94,7 @@ impl Cells {
     }
 
     /// Registers a desk that may have been told something by another node.
-    pub(crate) fn watch_desk(&self, key: SeatKey, sink: Arc<dyn SeatSink>, memory: DeskMemory) -> Box<dyn Watch> {
+    pub fn watch_desk(&self, key: SeatKey, sink: Arc<dyn SeatSink>, memory: DeskMemory) -> Box<dyn Watch> {
         self.of(key.tenant).announce_desk(key.tenant, key.seat);
         self.watchers.watch(self.first(), key.tenant, move |live| live.watch_seat_on(key, Arc::clone(&sink), Arc::clone(&memory)))
     }
@@ -123,6 +124,16 @@ impl Cells {
     pub async fn drain(&self) -> Result<(), DrainError> {
         self.begin_drain();
         join_all(self.parts.iter().map(NodeHandle::drain)).await.into_iter().try_for_each(|drained| drained.map(drop))
+    }
+
+    /// Whether a conversation has an open contact, so that admission control lets its customer pass.
+    pub fn has_contact(&self, tenant: TenantId, conversation: ConversationId) -> bool {
+        self.of(tenant).live().has_contact(tenant, conversation)
+    }
+
+    /// Creates a tenant in the cell that a configuration names.
+    pub async fn create_tenant_in(&self, cell: CellId, config: TenantConfig) -> Result<bool, CreateTenantError> {
+        self.create_in(config, self.get(cell)).await
     }
 }
 

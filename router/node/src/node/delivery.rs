@@ -11,8 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_cell::cell::chain;
-use tidegate_cluster::Reign;
-use tidegate_cluster::internal::{arrivals, hooks_of, was_only_in_first_shard};
+use tidegate_cluster::{Reign, arrivals, hooks_of, was_only_in_first_shard};
 use tidegate_model::TenantId;
 use tidegate_model::port::BoxFuture;
 use tidegate_store::events::{Body, Cursor, Event, EventNo, Names, Page, ReadEventsError, cloud_event};
@@ -32,7 +31,6 @@ impl NodeHandle {
     }
 
     /// Whether webhooks are delivered by this node, or would be if it led.
-    #[doc(hidden)]
     pub fn has_webhooks(&self) -> bool {
         self.inner.has_webhooks
     }

@@ -32,13 +32,13 @@ pub async fn erase_conversation(
     let keys = home.keys().ok_or(EraseError::Unknown)?;
     let tickets = home.erase_tickets_of(tenant, conversation, keys).await?;
     let own = if let Some(cluster) = home.cluster() {
-        tidegate_cluster::internal::erase_alone(cluster, tenant, conversation).await
+        tidegate_cluster::erase_alone(cluster, tenant, conversation).await
     } else {
         if let Some(forget) = home.inner.forget_files.get() {
             forget(tenant, vec![conversation]).await.map_err(EraseError::Disk)?;
         }
         let keys = keys.clone();
-        let erased = home.inner.runtime.spawn_blocking(move || tidegate_store::internal::erase_alone(&keys, tenant, conversation));
+        let erased = home.inner.runtime.spawn_blocking(move || tidegate_store::keys::erase_alone(&keys, tenant, conversation));
         erased.await.unwrap_or_else(|_| Err(going_down()))
     };
     match own {
@@ -81,7 +81,6 @@ impl NodeHandle {
     ///
     /// # Errors
     /// [`EraseError::Disk`].
-    #[doc(hidden)]
     pub async fn has_customer_key(&self, tenant: TenantId, customer: CustomerId) -> Result<bool, EraseError> {
         let home = self.beside(self.atlas().and_then(|atlas| atlas.home(tenant)));
         let Some(keys) = home.keys() else { return Ok(false) };

@@ -4,7 +4,7 @@
 
 use super::NodeHandle;
 use crate::actors::EventJump;
-use tidegate_cluster::internal::Residence;
+use tidegate_cluster::Residence;
 use tidegate_model::{Seq, TenantId};
 use tidegate_store::events::EventNo;
 

@@ -153,7 +153,6 @@ impl NodeHandle {
 }
 
 // For the router's other crates only.
-#[doc(hidden)]
 impl NodeHandle {
     /// A place among a tenant's streams; `None` while all are taken.
     pub fn stream_place(&self, tenant: TenantId) -> Option<OwnedSemaphorePermit> {

@@ -4,13 +4,11 @@ use super::CreateTenantError::{self, NoMemory, Port};
 use super::NodeHandle;
 use super::tenants::can_reserve;
 use std::cmp::Ordering;
-use tidegate_core::internal::limits;
-use tidegate_model::TenantId;
 use tidegate_model::input::{Admin, Input};
-use tidegate_model::internal::size;
 use tidegate_model::limits::Limits;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::PortError;
+use tidegate_model::{TenantId, size};
 
 /// Grows a tenant that is smaller than `wanted`. Returns how its size compared with `wanted` before.
 ///

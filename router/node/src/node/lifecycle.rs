@@ -6,8 +6,8 @@
 use super::{Cells, NodeHandle};
 use std::sync::Arc;
 use tidegate_core::Tenant;
+use tidegate_model::campaign::AttemptAct;
 use tidegate_model::input::{Inbound, InboundAct, Input, SeatAct, SeatInput};
-use tidegate_model::internal::campaign::AttemptAct;
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::task::{Task, TaskAction};

@@ -45,13 +45,24 @@ pub use conversation::{Conversation, Subscription};
 pub use erase::Erased;
 pub use events::EVENT_STREAMS_MAX;
 pub use policy::{ActivateError, ActivePolicy, IfActive, PolicyText};
-#[doc(hidden)]
 pub use tasks::TaskData;
 pub use tenants::CreateTenantError;
 
-#[doc(hidden)]
+pub use archive::{ReadRights, Reader};
+pub use blocking::{block_with, is_any_blocked};
+pub use erase::{erase_conversation, tickets_in};
+pub use growth::grow_tenant;
+pub use lifecycle::{recheck_connections, refuse_inactive_with};
+pub use removal::{delete_state, remove_stored};
+pub use seat_views::{separate_holders_with, watch_with_lists};
+pub use sent::report_sent_to;
+pub use tasks::{WithOwnId, body_with_own_id, own_id_in};
+pub use tenants::can_reserve_conversations;
+pub use transfer::save_webhooks;
+pub use transfer::{ReadOtherShard, former_events, keep_policy_text, read_other_shards_with, remove_departed, reserve_home};
 pub use {archive::Archive, events::News};
 
+use crate::actors::dispatch::Outputs;
 use crate::actors::{EventJumps, Live, LiveError};
 use crate::admission::Admission;
 use crate::traces::{Leads, Traces, TracesError};
@@ -78,7 +89,6 @@ use tokio::time::{Instant, timeout_at};
 /// Reads of transcripts under way at once: each may go to the disk.
 const READS_MAX: usize = 1_024;
 /// How long whoever shows how the node stands waits for the thread that decides, all tenants together.
-#[doc(hidden)]
 pub const GLANCE: Duration = Duration::from_millis(500);
 /// How long a drain waits for providers that have not answered yet; what is open then is emitted again at the next start.
 const OUTBOX_GRACE: Duration = Duration::from_secs(15);
@@ -417,7 +427,6 @@ impl NodeHandle {
     ///
     /// # Errors
     /// [`PortError::Busy`].
-    #[doc(hidden)]
     pub fn check_past_start(&self, tenant: TenantId) -> Result<(), PortError> {
         let is_past = self.at(tenant).inner.cluster.as_ref().is_none_or(|cluster| cluster.is_past_its_start());
         if is_past { Ok(()) } else { Err(PortError::Busy { retry_after: tidegate_model::Millis(250) }) }
@@ -446,7 +455,6 @@ impl NodeHandle {
     }
 
     /// As [`Self::query`], given up at `until`: whoever shows how a node stands must be answered while nothing is decided, too.
-    #[doc(hidden)]
     pub async fn glance<R: Send + 'static>(
         &self,
         tenant: TenantId,
@@ -504,5 +512,10 @@ impl NodeHandle {
             cluster.leave().await;
         }
         drained.unwrap_or_else(|_| Err(DrainError::Broken("the drain thread stopped".to_owned())))
+    }
+
+    /// A cell's items, decisions, agents' notices and ended contacts from now on.
+    pub fn subscribe(&self) -> tokio::sync::broadcast::Receiver<Outputs> {
+        self.live().subscribe()
     }
 }

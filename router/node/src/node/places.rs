@@ -6,8 +6,7 @@ use super::NodeHandle;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tidegate_cell::cell::{Ask, ExplainError, Explained};
-use tidegate_cluster::internal::Residence;
-use tidegate_cluster::{Atlas, Cluster, Leg, place_of};
+use tidegate_cluster::{Atlas, Cluster, Leg, Residence, place_of};
 use tidegate_core::explain::LOOKS_MAX;
 use tidegate_model::{CellId, TenantId};
 
@@ -73,7 +72,6 @@ impl NodeHandle {
     }
 
     /// As [`CellHandle::explain`](tidegate_cell::cell::CellHandle::explain), from the logs of all cells that had the contact.
-    #[doc(hidden)]
     pub async fn explain(&self, ask: Ask) -> Result<Explained, ExplainError> {
         let visited: BTreeSet<CellId> = self.legs(ask.tenant).iter().map(|leg| leg.cell).filter(|cell| !cell.is_none()).collect();
         let here = self.at(ask.tenant);

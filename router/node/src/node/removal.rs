@@ -64,8 +64,8 @@ impl NodeHandle {
         self.keys().map_or(Ok(()), |keys| keys.remove_tenants(tenants))?;
         self.inner.remove_files.get().map_or(Ok(()), |remove| remove(tenants))?;
         self.cell().transcripts().remove_tenants(|tenant| tenants.contains(&tenant));
-        self.cluster().map_or(Ok(()), |cluster| tidegate_cluster::internal::remove_notes_and_hooks(cluster, tenants))?;
-        self.events().map_or(Ok(()), |events| tidegate_store::internal::remove_events(events, tenants).map_err(io::Error::other))
+        self.cluster().map_or(Ok(()), |cluster| cluster.remove_notes_and_hooks(tenants))?;
+        self.events().map_or(Ok(()), |events| tidegate_store::events::remove_events(events, tenants).map_err(io::Error::other))
     }
 
     /// Removes a channel account, which frees its place, and returns whether it is gone. An account with an open contact or an unsent

@@ -6,7 +6,7 @@
 
 use super::NodeHandle;
 use std::sync::Arc;
-use tidegate_cell::internal::Lookup;
+use tidegate_cell::cell::Lookup;
 use tidegate_model::ids::{ConversationId, TenantId};
 use tidegate_model::port::PortError;
 use tidegate_model::time::Millis;

@@ -101,7 +101,6 @@ fn locate(items: &[(u32, Timestamp, Item)], which: Which, until: Timestamp) -> O
 }
 
 // For the router's other crates only.
-#[doc(hidden)]
 impl NodeHandle {
     /// A contact's newest data. With `reference`, data that has another one counts as none.
     pub async fn task_data(
@@ -114,7 +113,8 @@ impl NodeHandle {
         self.task_with_own_id(tenant, (conversation, contact), reference).await.0
     }
 
-    pub(crate) async fn task_with_own_id(
+    /// A contact's newest data. With `reference`, data that has another one counts as none.
+    pub async fn task_with_own_id(
         &self,
         tenant: TenantId,
         (conversation, contact): (ConversationId, ContactId),

@@ -65,7 +65,6 @@ impl QueueTally {
     }
 
     /// Service level of the contacts that left within [`WINDOW`] before `now`.
-    #[doc(hidden)]
     pub fn level(&self, now: Timestamp) -> LevelCounts {
         let newest = now.0 / BUCKET.0;
         let mut sum = LevelCounts::default();
@@ -132,7 +131,6 @@ pub struct Tally {
 
 impl Evenness {
     /// Two tenants together: the less even one, and the longer gap.
-    #[doc(hidden)]
     pub fn with(self, other: &Self) -> Self {
         let least = [self.jain_ppm, other.jain_ppm].into_iter().flatten().min();
         Self { agents: self.agents + other.agents, jain_ppm: least, idle_gap: self.idle_gap.max(other.idle_gap) }
@@ -150,7 +148,6 @@ pub struct Evenness {
     pub idle_gap: Millis,
 }
 
-#[doc(hidden)]
 impl Tally {
     /// Counts against the targets of this table from now on.
     pub(crate) fn aim(&mut self, desk: Arc<Desk>) {

@@ -94,7 +94,6 @@ impl AgentTally {
 
 /// Waits of one class of customers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[doc(hidden)]
 pub struct ClassWaits {
     pub n: u64,
     pub p50: Millis,

@@ -12,14 +12,11 @@
 mod count;
 mod earlier;
 mod fair;
-#[doc(hidden)]
 pub mod recent;
 
 pub(crate) use count::MailTargets;
 pub use count::{AGENTS_MAX, CLASSES_MAX, CODES_MAX, QUEUES_MAX, WINDOW};
-#[doc(hidden)]
 pub use count::{Evenness, REFUSALS, Tally};
-#[doc(hidden)]
 pub use {earlier::Earlier, fair::ClassWaits};
 
 use dashmap::DashMap;
@@ -48,7 +45,6 @@ pub(crate) type LogTime = Box<dyn Fn() -> Timestamp + Send + Sync>;
 
 /// The tallies of one node. Cheap to clone.
 #[derive(Clone)]
-#[doc(hidden)]
 pub struct Tallies {
     inner: Arc<Inner>,
 }
@@ -134,7 +130,6 @@ fn counted(record: &ContactRecord, before: &[Output]) -> ContactRecord {
     ContactRecord { exit: if fell_silent { Exit::CustomerLeft } else { record.exit }, ..*record }
 }
 
-#[doc(hidden)]
 impl Tallies {
     /// Empty ones; their queue is registered in `gauges`.
     pub(crate) fn new(gauges: &Gauges) -> Self {
@@ -171,7 +166,7 @@ impl Tallies {
     }
 
     /// Replaces a tenant's recent history by that of outputs which were decided before this process started.
-    pub(crate) fn recall(&self, tenant: TenantId, outputs: &[(Timestamp, Output)]) {
+    pub fn recall(&self, tenant: TenantId, outputs: &[(Timestamp, Output)]) {
         let mut recent = recent::Recent::default();
         for (at, output) in outputs {
             if let Output::Contact(record) = output {

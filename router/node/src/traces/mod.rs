@@ -49,7 +49,6 @@ use tidegate_cell::cell::CellHandle;
 use tidegate_cell::cell::PassageTap;
 use tidegate_cell::gauge::Gauges;
 use tidegate_core::Tenant;
-use tidegate_core::internal::latest_seq;
 use tidegate_model::{AccountId, EventId, TenantId};
 use tokio::sync::{Notify, mpsc};
 use tokio::task::JoinHandle;
@@ -60,7 +59,6 @@ const SLOTS_A_QUESTION: u32 = 4_096;
 const FLUSH: Duration = Duration::from_secs(5);
 
 /// What tracing needs of its node. It must not keep the node alive.
-#[doc(hidden)]
 pub trait Cells: Send + Sync {
     fn tenants(&self) -> Vec<TenantId>;
     /// The cell that decides for a tenant; none once the node has stopped.
@@ -240,7 +238,7 @@ impl Keeper {
             let mut from = Some(0);
             while let Some(slot) = from {
                 let asked =
-                    self.ask(tenant, move |machine| (machine.open_contacts(slot, SLOTS_A_QUESTION), latest_seq(machine))).await;
+                    self.ask(tenant, move |machine| (machine.open_contacts(slot, SLOTS_A_QUESTION), machine.latest_seq())).await;
                 let Some(((rows, next), read_at)) = asked else { break };
                 for row in &rows {
                     self.book.resume(tenant, row, read_at);

@@ -7,10 +7,9 @@ use super::{Customer, Details, Directory, RANDOM_BITS, Record, RecordState};
 use crate::error::Error;
 use crate::removals::Removal;
 use crate::revision::Precondition;
-use tidegate_feature::internal::{RecordError, TRIES};
+use tidegate_feature::{RecordError, TRIES};
 use tidegate_store::documents::{Document, DocumentError};
-use tidegate_store::internal::{record_key, seal_record};
-use tidegate_store::keys::{EraseError, Whom};
+use tidegate_store::keys::{EraseError, Whom, record_key, seal_record};
 
 /// The records of one person, at most.
 const MERGED_MAX: usize = 16;

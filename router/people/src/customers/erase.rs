@@ -13,11 +13,9 @@ use tidegate_model::output::{Outcome, Refusal};
 use tidegate_model::port::Ingress;
 use tidegate_model::task::{Task, TaskAction};
 use tidegate_model::{CommandId, ConversationId, CustomerId, EventId, ReasonName};
-use tidegate_node::internal::{erase_conversation, tickets_in};
-use tidegate_node::node::Erased;
+use tidegate_node::node::{Erased, erase_conversation, tickets_in};
 use tidegate_store::documents::DocumentError;
-use tidegate_store::internal::customer_of;
-use tidegate_store::keys::{EraseError, Whom};
+use tidegate_store::keys::{EraseError, Whom, customer_of};
 
 /// The reason of the contacts that an erasure cancels.
 pub const ERASED_REASON: &str = "erased";

@@ -5,11 +5,10 @@
 
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
-use tidegate_feature::internal::kinds;
+use tidegate_feature::kinds;
 use tidegate_model::{ConversationId, CustomerId, TenantId};
 use tidegate_node::node::Cells;
-use tidegate_store::documents::{Document, DocumentError, Documents};
-use tidegate_store::internal::records::Transaction;
+use tidegate_store::documents::{Document, DocumentError, Documents, Transaction};
 
 type Read<T> = Result<T, DocumentError>;
 
@@ -82,13 +81,13 @@ pub(super) struct Index<'a> {
 }
 
 /// Has the cells refuse blocked customers. Call it before any channel starts, with the key of the [administration's
-/// documents](crate::internal::Administration::attach_documents).
+/// documents](crate::administration::Administration::attach_documents).
 pub fn enforce_blocks(cells: &Cells, documents: Arc<Documents>, secret: [u8; 32]) {
-    tidegate_node::internal::block_with(cells, move |tenant, conversation, customer| {
+    tidegate_node::node::block_with(cells, move |tenant, conversation, customer| {
         let blocks = || Index::new(&documents, &secret, tenant).blocks(conversation, customer);
         let report = |error: DocumentError| {
             tracing::error!(%tenant, %error, "the blocks cannot be read, so a customer is told to try again");
-            tidegate_model::internal::unavailable::TRY_LATER
+            tidegate_model::unavailable::TRY_LATER
         };
         Ok(documents.ever_had::<Block>(tenant) && blocks().map_err(report)?)
     });

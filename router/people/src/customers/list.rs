@@ -5,11 +5,11 @@ use super::{Customer, Directory};
 use crate::error::Error;
 use std::io;
 use std::sync::Arc;
-use tidegate_feature::internal::{RecordError, kinds};
+use tidegate_feature::{RecordError, kinds};
 use tidegate_model::TenantId;
 use tidegate_model::port::PortError;
-use tidegate_store::documents::{Document, Documents};
-use tidegate_store::internal::records::{REVISIONS_PER_MS, RecordDb, Row, WithRecords as _};
+use tidegate_store::documents::{Document, Documents, WithRecords as _};
+use tidegate_store::records::{REVISIONS_PER_MS, RecordDb, Row};
 
 /// Records that one page of a filtered list looks at.
 const SCANNED_MAX: usize = 1_000;

@@ -19,12 +19,11 @@ use crate::revision::Revision;
 use index::{Handle, Index, Stored};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use tidegate_identity::internal::Identity;
+use tidegate_identity::Identity;
 use tidegate_model::port::PortError;
 use tidegate_model::{ConversationId, CustomerId, TenantId};
 use tidegate_node::node::NodeHandle;
-use tidegate_store::internal::{Opened, customer_of, is_record_key, open_record, record_key};
-use tidegate_store::keys::{Keys, Whom};
+use tidegate_store::keys::{Keys, Opened, Whom, customer_of, is_record_key, open_record, record_key};
 
 /// The bits of a record's id that are random. Those above are the time at which it was saved.
 const RANDOM_BITS: u32 = 22;

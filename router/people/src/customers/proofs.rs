@@ -6,7 +6,7 @@
 use super::Directory;
 use super::index::Handle;
 use crate::error::Error;
-use tidegate_identity::internal::{Identity, proof_id};
+use tidegate_identity::{Identity, proof_id};
 use tidegate_model::identity::{Evidence, Witness};
 use tidegate_model::ids::IdentityId;
 use tidegate_model::input::{Inbound, InboundAct, Input};
@@ -27,7 +27,7 @@ impl Directory<'_> {
     /// The conversations that have this proof and are not erased, which a proof outlives.
     pub(super) async fn holders_of(&self, proof: IdentityId) -> Result<Vec<ConversationId>, Error> {
         let mut holders = Vec::new();
-        for holder in self.node().query(self.tenant, move |machine| tidegate_core::internal::holders_of(machine, proof)).await? {
+        for holder in self.node().query(self.tenant, move |machine| tidegate_core::tenant::holders_of(machine, proof)).await? {
             holders.extend(self.has_key(holder).await?.then_some(holder));
         }
         Ok(holders)

@@ -7,14 +7,13 @@ use super::index::Handle;
 use super::tenure::{Period, Share, Tenure};
 use super::{Customer, Directory};
 use crate::error::Error;
-use tidegate_identity::internal::{Identity, channel_thread, customer_id, proof_id, provider_thread};
+use tidegate_identity::{Identity, channel_thread, customer_id, proof_id, provider_thread};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::identity::Evidence;
 use tidegate_model::output::Item;
 use tidegate_model::port::{PortError, TranscriptItem};
 use tidegate_model::{ConversationId, CustomerId};
-use tidegate_store::internal::customer_of;
-use tidegate_store::keys::Keys;
+use tidegate_store::keys::{Keys, customer_of};
 
 /// The newest conversations of each identity whose verified links are followed.
 const FOLLOWED_MAX: usize = 32;

@@ -6,10 +6,10 @@ use crate::error::Error;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
-use tidegate_identity::internal::Identity;
+use tidegate_identity::Identity;
 use tidegate_model::output::Item;
 use tidegate_model::{ConversationId, CustomerId};
-use tidegate_store::internal::customer_of;
+use tidegate_store::keys::customer_of;
 
 /// The latest identities that a record remembers having had.
 const FORMER_MAX: usize = 32;

@@ -1,19 +1,19 @@
 //! A shard in memory, a directory that a test changes by hand, and sockets that record what they are told.
 
-use crate::internal::{Backend, DeskMemory, Directory};
+use crate::backend::{Backend, DeskMemory};
+use crate::client::Directory;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::future::{pending, ready};
 use std::sync::{Arc, Weak};
 use tidegate_model::input::{Inbound, InboundAct, SeatAct, SeatInput};
-use tidegate_model::internal::ShardId;
 use tidegate_model::output::{Item, Outcome, SeatNotice};
 use tidegate_model::port::{
     BoxFuture, Catalogue, CatalogueQueue, Egress, Ingress, OfferContext, PortError, SeatPort, SeatSink, SeatSnapshot, Standing,
     TranscriptItem, Watch,
 };
 use tidegate_model::{AccountId, ClassName, ContactId, ConversationId, EventId, Level, Millis, NodeId, QueueName, SeatId};
-use tidegate_model::{SkillName, TenantId, Timestamp};
+use tidegate_model::{ShardId, SkillName, TenantId, Timestamp};
 use tokio::sync::watch;
 
 /// What all nodes have of the one tenant, which has one conversation and one seat.

@@ -2,7 +2,8 @@
 
 mod mock;
 
-use crate::internal::{Backend, RoutedPorts};
+use crate::backend::Backend;
+use crate::ports::RoutedPorts;
 use mock::{Log, Node, Routes, Socket};
 use parking_lot::Mutex;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -10,10 +11,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tidegate_model::input::{Inbound, InboundAct, SeatAct, SeatInput};
-use tidegate_model::internal::ShardId;
 use tidegate_model::output::{Item, Outcome, Presence, SeatNotice};
 use tidegate_model::port::{BoxFuture, Ingress, OpenClaim, PortError, SeatPort, TranscriptItem, Watch};
-use tidegate_model::{AccountId, ClaimId, CommandId, ContactId, ConversationId, CustomerId, EventId, Millis, SeatId};
+use tidegate_model::{AccountId, ClaimId, CommandId, ContactId, ConversationId, CustomerId, EventId, Millis, SeatId, ShardId};
 use tidegate_model::{TenantId, Timestamp};
 use tidegate_wire::{AllowList, Config, KeyFiles, NodeWire};
 use tokio::sync::watch;

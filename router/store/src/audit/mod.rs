@@ -19,6 +19,7 @@ mod verify;
 
 pub use expiry::has_expired;
 pub use record::{Actor, Head, Record};
+pub use tenant::audit_of_tenant;
 pub use verify::{Broken, Verified, VerifyError, read, verify};
 
 use crate::files::{self, Directory};

@@ -18,7 +18,7 @@ pub use tokens::{
     GRACE_S_MAX, LIFE_S_MAX, LIFE_S_MIN, Minted, NewToken, TOKEN_BYTES, TOKENS_MAX, TokenText, TokenView, Tokens, TokensError,
 };
 
-#[doc(hidden)]
+pub use tokens::shares::{given_token_name, stored_token_name};
 pub use tokens::{common::name_of as token_name, is_session};
 
 use subtle::{Choice, ConditionallySelectable, ConstantTimeEq};

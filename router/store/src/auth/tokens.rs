@@ -332,7 +332,6 @@ impl Tokens {
     }
 
     /// The id for the token that a request makes, the same at every node: a repeat within `window_ms` finds the first token there.
-    #[doc(hidden)]
     pub fn id_of_request(&self, request: &[u8], window_ms: u64) -> String {
         let (rows, now) = (self.rows.load(), (self.now)());
         let mut hash = blake3::keyed_hash(&self.key, &[b"request:", request].concat());
@@ -349,7 +348,6 @@ impl Tokens {
     ///
     /// # Errors
     /// As [`Self::create`].
-    #[doc(hidden)]
     pub fn create_as(&self, new: &NewToken, mut id: Option<String>) -> Result<Minted, TokensError> {
         if new.name.is_empty() || given_token_name(&new.name).len() > NAME_BYTES_MAX || new.name.chars().any(char::is_control) {
             return Err(TokensError::Name);
@@ -429,7 +427,6 @@ impl Tokens {
     ///
     /// # Errors
     /// [`TokensError`]; nothing has changed then.
-    #[doc(hidden)]
     pub fn renew(&self, id: &str, life_s: u64, renewable_s: u64) -> Result<u64, TokensError> {
         let (now, row) = ((self.now)(), self.rows.load().get(id).cloned().ok_or(TokensError::Unknown)?);
         let expires_ms = (now + life_s * 1_000).min(row.created_ms + renewable_s * 1_000);
@@ -470,7 +467,8 @@ impl Tokens {
         self.rows.load().get(id).map(|row| row.view((self.now)()))
     }
 
-    pub(crate) fn changed_ms(&self, id: &str) -> Option<u64> {
+    /// When a token last got a secret or was changed otherwise.
+    pub fn changed_ms(&self, id: &str) -> Option<u64> {
         self.rows.load().get(id).map(|row| row.changed_ms)
     }
 
@@ -503,6 +501,11 @@ impl Tokens {
     fn hash(&self, text: TokenText<'_>) -> String {
         let bound = format!("{}:{}", text.id, text.secret);
         blake3::keyed_hash(&self.key, bound.as_bytes()).to_hex().to_string()
+    }
+
+    /// Sets how many API tokens each tenant may have, and how many may be node-wide. Existing ones stay. Returns the limit before.
+    pub fn set_tokens_max(&self, limit: usize) -> usize {
+        self.limit.swap(limit, std::sync::atomic::Ordering::Relaxed)
     }
 }
 

@@ -7,7 +7,6 @@ mod usage;
 pub use store::{Clock, Opened, Reference, Store, Swept};
 pub use tree::Tree;
 
-#[doc(hidden)]
 pub use store::{Lent, Listed};
 
 use std::sync::atomic::{AtomicU64, Ordering};

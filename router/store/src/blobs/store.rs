@@ -19,8 +19,10 @@ pub(crate) mod bucket;
 mod copies;
 pub(crate) mod drafts;
 
-#[doc(hidden)]
+pub use bucket::offload_blob;
+pub use bucket::{BlobObject, Bucket, Tenancy, attach_bucket, blobs_to_offload, bucket_backlog, delete_object, objects_to_delete};
 pub use copies::{Lent, Listed, record_name};
+pub use drafts::{discard_drafts, drafts};
 
 use super::BlobLimits;
 use super::tree::TEMPORARY;
@@ -159,7 +161,8 @@ impl<D: Disk> Store<D> {
         Ok((Arc::new(Self { disk, limits, clock, book, keys, copies, offloading, failed, next }), opened))
     }
 
-    pub(crate) fn set_quota(&self, tenant: TenantId, bytes: Option<u64>) {
+    /// Gives a tenant another file quota than the store's own. Files that it has already stay.
+    pub fn set_quota(&self, tenant: TenantId, bytes: Option<u64>) {
         let quotas = &mut self.book.lock().quotas;
         quotas.remove(&tenant);
         quotas.extend(bytes.map(|bytes| (tenant, bytes)));
@@ -215,7 +218,6 @@ impl<D: Disk> Store<D> {
     }
 
     /// Largest file that both quotas have room for.
-    #[doc(hidden)]
     pub fn largest_within_quotas(&self) -> u64 {
         self.limits.tenant_bytes.min(self.limits.conversation_bytes_per_hour).saturating_sub(charge(1)).max(self.limits.file_bytes)
     }
@@ -224,7 +226,6 @@ impl<D: Disk> Store<D> {
     ///
     /// # Errors
     /// The same.
-    #[doc(hidden)]
     pub fn begin_within(self: &Arc<Self>, owner: FileOwner, announced: Option<u64>, limit: u64) -> Result<Upload<D>, BlobError> {
         if self.has_failed() {
             return Err(BlobError::Failed);
@@ -394,7 +395,6 @@ impl<D: Disk> Store<D> {
     }
 
     /// The files that were last uploaded or attached within a range of wall-clock milliseconds.
-    #[doc(hidden)]
     pub fn used_within(&self, within: impl Fn(TenantId) -> std::ops::Range<u64>) -> Vec<Reference> {
         let book = self.book.lock();
         let found = book.durable().filter(|(key, used_at)| within(key.owner.tenant).contains(used_at));

@@ -10,9 +10,12 @@ pub(crate) mod ordered;
 pub(crate) mod transaction;
 pub(crate) mod upgrade;
 
+pub use ordered::{Ordered, WithRecords, is_merged, record_of};
+pub use transaction::Transaction;
+pub use upgrade::Convert;
+
 use crate::object_files::ObjectFiles;
 use crate::replicated::{BODY_BYTES_MAX, Name, Object, Shelf, Version};
-use ordered::Ordered;
 use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -68,18 +71,18 @@ fn name<D: Document>(tenant: TenantId, hash: u128) -> Name {
 }
 
 /// The name of a document's object.
-pub(crate) fn document_name(tenant: TenantId, kind: u8, key: u128) -> Name {
+pub fn document_name(tenant: TenantId, kind: u8, key: u128) -> Name {
     Name { tenant, of: u128::from(kind) << KEY_BITS | key & KEY_MASK }
 }
 
 /// The objects of all documents of some kinds, the removed ones too.
-pub(crate) fn of_kinds(documents: &Documents, kinds: &[u8]) -> Vec<Object> {
+pub fn of_kinds(documents: &Documents, kinds: &[u8]) -> Vec<Object> {
     let range = |kind: &u8| u128::from(*kind) << KEY_BITS..=u128::from(*kind) << KEY_BITS | KEY_MASK;
     documents.objects.of_all_tenants(&kinds.iter().map(range).collect::<Vec<_>>())
 }
 
 /// The [`Document::KIND`] of a document's object.
-pub(crate) fn kind_of(name: &Name) -> u8 {
+pub fn kind_of(name: &Name) -> u8 {
     (name.of >> KEY_BITS) as u8
 }
 
@@ -207,6 +210,11 @@ impl Documents {
 
 fn report(error: &io::Error) {
     tracing::error!(%error, "a record cannot be read");
+}
+
+/// Reads the documents of an existing directory without changing its files, for a diagnosis. Blocking.
+pub fn inspect_documents(path: &Path, now_ms: fn() -> u64) -> std::io::Result<Documents> {
+    crate::documents::Documents::inspect(path, now_ms)
 }
 
 #[cfg(test)]

@@ -31,13 +31,11 @@ impl EventNo {
     pub const A_MOVE: u64 = 1_000_000_000_000_000;
 
     /// How many moves came before, and the number in that cell's own counting.
-    #[doc(hidden)]
     pub const fn parted(self) -> (usize, Self) {
         ((self.seq.0 / Self::A_MOVE) as usize, Self { seq: Seq(self.seq.0 % Self::A_MOVE), index: self.index })
     }
 
     /// The other way.
-    #[doc(hidden)]
     pub const fn behind_moves(self, moves: usize) -> Self {
         Self { seq: Seq(self.seq.0 + moves as u64 * Self::A_MOVE), index: self.index }
     }

@@ -33,7 +33,6 @@ impl Names {
     }
 
     /// Learns what the rules of a review are called.
-    #[doc(hidden)]
     pub fn learn_rules<'a>(&mut self, names: impl Iterator<Item = &'a String>) {
         for name in names {
             self.0.entry(tidegate_model::name::symbol(name)).or_insert_with(|| name.clone());

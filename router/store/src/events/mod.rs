@@ -28,9 +28,8 @@ mod writer;
 pub use derive::Deriver;
 pub use fact::{CUSTOMER_EVENT_TYPES, EVENT_TYPES, Event, EventNo, EventNoError, Fact};
 pub use filter::{Filter, FilterError, PATTERNS_MAX};
-#[doc(hidden)]
 pub use json::shown;
 pub use json::{Body, Names, cloud_event};
 pub use read::{Cursor, Gap, Page, ReadEventsError};
 pub use record::{RecordError, decode as decode_record, encode as encode_record};
-pub use store::{Events, EventsConfig, EventsError, EventsStatus};
+pub use store::{Events, EventsConfig, EventsError, EventsStatus, remove_events};

@@ -26,7 +26,6 @@ impl Cursor {
     }
 
     /// The same place in another counting.
-    #[doc(hidden)]
     pub const fn numbered(self, after: EventNo) -> Self {
         Self { after, place: self.place }
     }

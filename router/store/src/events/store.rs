@@ -423,7 +423,6 @@ impl Events {
     }
 
     /// Lets events expire by no later time than this, because the clock may have jumped.
-    #[doc(hidden)]
     pub fn trust_time_until(&self, time: Timestamp) {
         self.inner.shared.trusted_ms.store(time.0, Ordering::Relaxed);
     }

@@ -304,7 +304,7 @@ fn redact<D: Disk>(writer: &mut Writer<D>, Redaction { segment, tenants, done }:
         }
         is_gone
     };
-    let result = tidegate_journal::internal::redact(writer, segment, blank);
+    let result = tidegate_journal::redact(writer, segment, blank);
     let _or_gave_up = done.send(result.map_err(|fault| chain(&fault)));
 }
 
@@ -394,7 +394,7 @@ impl Pen {
             shared.syncs.fetch_add(1, Ordering::Relaxed);
             self.sync_at = None;
         } else if bytes > 0 {
-            tidegate_journal::internal::write_ahead(writer).map_err(|error| chain(&error))?;
+            tidegate_journal::write_ahead(writer).map_err(|error| chain(&error))?;
         }
         for mark in marks {
             shelf.index.add(mark);

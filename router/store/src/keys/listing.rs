@@ -73,7 +73,8 @@ impl Listing {
         Ok(listing)
     }
 
-    pub(crate) fn damaged_files(&self) -> Vec<(String, u64)> {
+    /// The key files that have damaged slots, each with their number.
+    pub fn damaged_files(&self) -> Vec<(String, u64)> {
         by_file((0..).zip(&self.slots).filter(|(_, entry)| matches!(entry, Entry::Damaged)).map(|(slot, _)| slot))
     }
 

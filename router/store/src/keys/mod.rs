@@ -39,8 +39,12 @@ pub use form::{MARK, OVERHEAD};
 pub use listing::Listing;
 pub use slots::{FILE_SLOTS, KeysError, SLOT_BYTES};
 
+pub use copies::KeyFiles;
+pub use expiry::keys_after;
 pub(crate) use form::{FILE_HEAD, FileKey, PART, SEALED_PART, head_naming, opened_length};
-#[doc(hidden)]
+pub use growth::share_keys;
+pub use records::{Opened, customer_of, erase_alone, is_record_key, open_record, record_key, seal_in_conversation, seal_record};
+pub use shared::{blank_key, is_blank_key};
 pub use {
     ranges::{KeyRange, RangeSummary},
     shared::Need,
@@ -457,7 +461,6 @@ impl Keys {
     }
 
     /// Whether the key of a file with these first bytes is destroyed, as far as this node knows.
-    #[doc(hidden)]
     pub fn is_erased(&self, head: &[u8; FILE_HEAD]) -> bool {
         FileKey::named(head).is_some_and(|key| matches!(self.secret(key), Err(Unsealed::Erased)))
     }
@@ -466,6 +469,16 @@ impl Keys {
     pub(crate) fn file(&self, head: &[u8; FILE_HEAD]) -> Option<FileKey> {
         let secret = self.secret(FileKey::named(head)?).ok()?;
         Some(FileKey::of(&secret, head))
+    }
+
+    /// Tells the keys which tenants are in another shard or on their way: a missing key of theirs is not reported as damage. Once.
+    pub fn know_absent_tenants(&self, is_away: impl Fn(TenantId) -> bool + Send + Sync + 'static) {
+        self.know_away(Box::new(is_away));
+    }
+
+    /// Tells the keys which tenants are deleted: their texts count as erased if a key is missing, not as damaged. Once.
+    pub fn know_deleted_tenants(&self, is_deleted: impl Fn(TenantId) -> bool + Send + Sync + 'static) {
+        self.know_deleted(Box::new(is_deleted));
     }
 }
 

@@ -22,7 +22,6 @@ const LISTED_MAX: usize = 32;
 
 /// The positions that begin with a prefix: a bucket at depth 0, and a sixteenth as many at each further depth.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct KeyRange {
     depth: u8,
     prefix: u64,
@@ -30,7 +29,6 @@ pub struct KeyRange {
 
 /// What a node holds in a [`KeyRange`].
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[doc(hidden)]
 #[non_exhaustive]
 pub enum RangeSummary {
     /// Every key and grave.
@@ -76,7 +74,6 @@ impl KeyRange {
 }
 
 // For the router's other crates only.
-#[doc(hidden)]
 impl Keys {
     /// Describes ranges to another node. Blocking.
     ///

@@ -68,7 +68,6 @@ impl Shared {
 
 /// A thread that needs a key before its input can be sealed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[doc(hidden)]
 pub struct Need {
     pub name: Name,
     pub customer: CustomerId,
@@ -217,7 +216,6 @@ impl Keys {
 }
 
 // For the router's other crates only.
-#[doc(hidden)]
 impl Keys {
     /// Whether these are the keys of a node among others.
     pub fn is_shared(&self) -> bool {
@@ -251,7 +249,7 @@ impl Keys {
     }
 
     /// A follower's guess whether the leader must settle a key before it can seal this input. Does not read the disk.
-    pub(crate) fn may_need_key(&self, tenant: TenantId, input: &Input<'_>) -> bool {
+    pub fn may_need_key(&self, tenant: TenantId, input: &Input<'_>) -> bool {
         let Some((conversation, customer)) = self.said(tenant, input).map(|said| said.thread) else { return false };
         let cache = self.table.cache.read();
         let held = cache.held(By::Conversation(tenant, conversation));

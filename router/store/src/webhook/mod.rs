@@ -9,7 +9,6 @@ mod store;
 pub use plan::{Answer, Attempt, Counts, Lane, Letter, Next, Pace, Pending, Plan, RETRY_AFTER_MAX_MS, Ticket, Verdict};
 pub use records::{BookError, Pause, Secret, Standing, Subscription, decode_letters, encode_letters};
 pub use settings::{Draft, HOOKS_PER_TENANT_MAX, HookError, HookView, SECRET_BYTES, URL_BYTES_MAX, UrlError, WebhooksConfig};
-#[doc(hidden)]
 pub use {
     records::{Part, file_name},
     settings::{checked_secret, new_secret, place_of},

@@ -13,7 +13,6 @@ use tidegate_model::port::BoxFuture;
 
 /// What is kept of a subscription.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Kept {
     pub id: u32,
     pub subscription: Vec<u8>,

@@ -11,7 +11,7 @@ use std::io::{ErrorKind, Write as _};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use tidegate_encoder::internal::{CONFIG, POOLING, TOKENIZER, WEIGHTS};
+use tidegate_encoder::{CONFIG, POOLING, TOKENIZER, WEIGHTS};
 use tidegate_http::client::Client;
 use tokio::time::timeout;
 use url::Url;

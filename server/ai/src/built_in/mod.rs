@@ -10,9 +10,9 @@ use parking_lot::Mutex;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tidegate_ai::internal::Embedder;
-use tidegate_answers::internal::Thresholds;
-use tidegate_encoder::internal::{Encoder, WEIGHTS, Worker};
+use tidegate_ai::Embedder;
+use tidegate_answers::Thresholds;
+use tidegate_encoder::{Encoder, WEIGHTS, Worker};
 
 /// In a data directory.
 const FOLDER: &str = "models/embeddings";

@@ -4,7 +4,7 @@
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use tidegate_feature::internal::kinds;
+use tidegate_feature::kinds;
 use tidegate_model::output::Item;
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::record::Exit;

@@ -8,16 +8,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-use tidegate_ai::internal::faq_entries;
 use tidegate_core::Tenant;
 use tidegate_core::tenant::OwnerRole;
-use tidegate_feature::internal::{Access, Reply, Request, Route, RouteGroup, path_parameter};
+use tidegate_feature::{Access, Reply, Request, Route, RouteGroup, path_parameter};
 use tidegate_http::Problem;
 use tidegate_http::schema::{any_text, decimal, pattern};
 use tidegate_model::port::Ingress;
 use tidegate_model::{ConversationId, Millis, QueueName, TenantId};
 use tidegate_router::auth::Permission;
-use tidegate_tools::internal::ToolText;
+use tidegate_tools::ToolText;
 use utoipa::ToSchema;
 
 const CARDS_MAX: usize = 3;
@@ -205,7 +204,7 @@ impl Cards {
         let helpers = self.beside.helpers(tenant).filter(|_| !tally.is_empty()).unwrap_or_default();
         for helper in helpers.iter() {
             let Some(faqs) = helper.mind.faqs().await else { continue };
-            for entry in faq_entries(&faqs) {
+            for entry in faqs.entries() {
                 let found = tally.remove_entry(&format!("faq-{:016x}", entry.key()));
                 cards.extend(found.map(|(id, counts)| CardRecord { id, title: entry.title().to_owned(), broken: false, counts }));
             }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use tidegate_answers::text::phrases::Phrases;
 use tidegate_channels::channel::Check;
 use tidegate_model::limits::{BODY_BYTES_MAX, NAME_BYTES_MAX};
-use tidegate_services::internal::unknown;
+use tidegate_services::unknown;
 
 const VALUES_MAX: usize = 64;
 const LINE_CHARS_MAX: usize = 200;

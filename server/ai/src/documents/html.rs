@@ -6,8 +6,8 @@ use super::{TEXT_BYTES_MAX, add_link, item_mark, too_long};
 use encoding_rs::Encoding;
 use std::mem::take;
 use std::ops::Range;
-use tidegate_answers::internal::Splitter;
-use tidegate_email::internal::sanitised;
+use tidegate_answers::Splitter;
+use tidegate_email::sanitised;
 
 /// Elements that are not part of an article.
 const LEFT_OUT: [&str; 5] = ["nav", "footer", "noscript", "template", "svg"];

@@ -4,7 +4,7 @@ use super::{add_link, break_line, html, item_mark};
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 use std::mem::take;
 use std::ops::Range;
-use tidegate_answers::internal::Splitter;
+use tidegate_answers::Splitter;
 
 /// Returns the title of its front matter.
 pub(super) fn read(markdown: &str, splitter: &mut Splitter) -> Result<Option<String>, String> {

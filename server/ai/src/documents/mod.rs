@@ -8,7 +8,7 @@ mod pdf_layout;
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{Encoding, UTF_8};
 use std::path::Path;
-use tidegate_answers::internal::{Passage, Splitter};
+use tidegate_answers::{Passage, Splitter};
 
 /// Of a text file, or of a PDF's text.
 const TEXT_BYTES_MAX: usize = 16 << 20;

@@ -5,7 +5,7 @@ use icu_normalizer::ComposingNormalizerBorrowed;
 use std::io::{self, Read, Write as _};
 use std::process::{Command, Stdio};
 use std::time::Duration;
-use tidegate_answers::internal::Splitter;
+use tidegate_answers::Splitter;
 
 const TIME_MAX: Duration = Duration::from_secs(20);
 

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use tidegate_ai::internal::{PROPOSING, Writer};
 use tidegate_ai::mind::{Fault, Question, Speaker};
-use tidegate_answers::internal::Action;
-use tidegate_answers::internal::form::Forms;
+use tidegate_ai::{PROPOSING, Writer};
+use tidegate_answers::faq::Action;
+use tidegate_answers::form::Forms;
 use tidegate_model_client::client::NoAnswer;
-use tidegate_model_client::internal::propose;
 use tidegate_model_client::prompt::{Instructions, Prompt};
+use tidegate_model_client::talk::propose;
 use tidegate_model_client::tools::{HANDOFF, TOOLS_MAX, Toolbox};
-use tidegate_tools::internal::Tool;
+use tidegate_tools::Tool;
 
 pub(super) struct Actions {
     pub(super) forms: Forms,

@@ -1,7 +1,7 @@
 //! Turns a transcript into the questions that an AI agent would have looked up.
 
 use std::collections::VecDeque;
-use tidegate_ai::internal::essence;
+use tidegate_ai::essence;
 use tidegate_ai::mind::{BEFORE_MAX, Line, Question, Speaker};
 use tidegate_answers::dialogue::LABELS;
 use tidegate_model::SeatId;

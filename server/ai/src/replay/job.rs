@@ -4,7 +4,7 @@ use super::{Case, CaseReader, Comparison};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tidegate_history::Found;
-use tidegate_router::internal::ai_replay::{ReplayChange, ReplayJob, ReplayProgress};
+use tidegate_router::http::workplace::ai_replay::{ReplayChange, ReplayJob, ReplayProgress};
 use tokio::time::timeout;
 
 const NICE: i32 = 19;

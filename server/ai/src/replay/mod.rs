@@ -12,7 +12,7 @@ pub use job::start;
 pub use setup::Setup;
 
 use std::collections::BTreeSet;
-use tidegate_router::internal::ai_replay::{ReplayAnswer, ReplayChange, ReplayOutcome, ReplayRow, ReplayTotals};
+use tidegate_router::http::workplace::ai_replay::{ReplayAnswer, ReplayChange, ReplayOutcome, ReplayRow, ReplayTotals};
 
 /// A comparison ends after so many failures without an answer from the same side's models between them.
 const FAILURES_MAX: u32 = 5;

@@ -8,21 +8,18 @@ use crate::{AiConfig, minds};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_ai::internal::{
-    Answer, Answerer, Answering, Audience, Finding, Library, Matching, asks_for_action, faq_entries, has_several_matters,
-    without_subject,
-};
 use tidegate_ai::mind::{Fault, Question};
-use tidegate_ai::{Faqs, Learnt, Modes};
+use tidegate_ai::{Answer, Answerer, Answering, Audience, Faqs, Finding, Learnt, Library, Matching, Modes, asks_for_action};
+use tidegate_ai::{has_several_matters, without_subject};
 use tidegate_answers::answer::Answers;
 use tidegate_answers::dialogue::{Dialogue, Found, Mode};
-use tidegate_answers::faq::Faq;
-use tidegate_answers::internal::form::Forms;
-use tidegate_answers::internal::{Action, Formula, has_question_word};
+use tidegate_answers::faq::{Action, Faq};
+use tidegate_answers::form::Forms;
 use tidegate_answers::signals::{Mood, Signals, Topic};
+use tidegate_answers::{Formula, has_question_word};
 use tidegate_router::http::FaqEntry;
-use tidegate_router::internal::ai_replay::{ReplayAnswer, ReplayOutcome};
-use tidegate_tools::internal::Tool;
+use tidegate_router::http::workplace::ai_replay::{ReplayAnswer, ReplayOutcome};
+use tidegate_tools::Tool;
 use tokio::time::{Instant, sleep, sleep_until};
 
 /// A model's budget for a minute is free again after this long.
@@ -193,7 +190,7 @@ impl Setup {
             self.failures = 0;
         }
         if let Finding::Written(found, cited) = &answer.finding {
-            let entries = faq_entries(&self.answerer.faqs).filter(|one| found.source.as_ref() == Some(&one.entry.id));
+            let entries = self.answerer.faqs.entries().filter(|one| found.source.as_ref() == Some(&one.entry.id));
             let passages = cited.iter().map(|excerpt| excerpt.passage().text.clone());
             self.sources = entries.map(|one| one.entry.answer.clone()).chain(passages).collect();
         }
@@ -206,7 +203,7 @@ impl Setup {
         let (name, tokens) = self.within_budget(|| actions.proposal(writer, question)).await?;
         let Some(name) = name else { return Ok((None, tokens)) };
         let (own, action) = (named(&name, writer.least), Action::Tool(name));
-        let starters = faq_entries(&self.answerer.faqs).filter(|one| one.action == Some(&action)).map(|one| Found::of(one.entry));
+        let starters = self.answerer.faqs.entries().filter(|one| one.action == Some(&action)).map(|one| Found::of(one.entry));
         let strictest = starters.chain([own]).max_by_key(|found| self.modes.of(found));
         Ok((strictest.map(|found| self.acted(Found { text: String::new(), ..found }, Some(action))), tokens))
     }

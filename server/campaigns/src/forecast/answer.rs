@@ -2,7 +2,7 @@
 
 use crate::error::{Error, Result, text};
 use serde::{Deserialize, Serialize};
-use tidegate_sim::internal::ahead;
+use tidegate_sim::ahead;
 use utoipa::ToSchema;
 
 /// Values to assume instead of the measured or guessed ones. One that does not apply to the campaign is ignored.

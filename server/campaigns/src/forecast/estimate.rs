@@ -9,9 +9,8 @@ use crate::rules::Effective;
 use crate::schedule;
 use crate::settings::{Mode, Settings};
 use std::cmp::Reverse;
-use tidegate_channels::internal::OnMachine;
-use tidegate_model::internal::campaign::{CONNECT_WITHIN, Pacing};
-use tidegate_sim::internal::campaigns as simulated;
+use tidegate_channels::OnMachine;
+use tidegate_model::campaign::{CONNECT_WITHIN, Pacing};
 use tidegate_sim::kernel::Mrg32k3a;
 use tidegate_sim::kernel::sample::{normal_quantile, pick};
 use tidegate_sim::scenario::{Span, Spread};
@@ -218,7 +217,7 @@ impl Behaviour<'_> {
     }
 
     /// The campaign with so many rows in the simulator's terms; none if it takes no agent's time.
-    pub(super) fn simulated(&self, rows: f64) -> Option<simulated::Campaign> {
+    pub(super) fn simulated(&self, rows: f64) -> Option<tidegate_sim::scenario::Campaign> {
         let Estimate { settings, rules, failures, answer_after_s, detection_s, .. } = self.of;
         // Of calls without agents, only the part that would ask for one is played.
         let (played, talk_s) =
@@ -231,12 +230,12 @@ impl Behaviour<'_> {
         let [busy, no_answer, machine, abandoned] = [Outcome::Busy, Outcome::NoAnswer, Outcome::Machine, Outcome::Abandoned]
             .map(|result| rules.retry_after_s.get(&word(result)).map(|delay_s| seconds((*delay_s).into())));
         let around = |mean_s: f64| Spread::Uniform { min: seconds(mean_s / 3.0), max: seconds(mean_s * 5.0 / 3.0) };
-        Some(simulated::Campaign {
+        Some(tidegate_sim::scenario::Campaign {
             mode: match settings.mode {
-                Mode::Preview => simulated::Mode::Preview,
-                Mode::Progressive => simulated::Mode::Progressive,
-                Mode::Predictive => simulated::Mode::Predictive,
-                Mode::Ai | Mode::Message => simulated::Mode::Agentless,
+                Mode::Preview => tidegate_sim::scenario::Mode::Preview,
+                Mode::Progressive => tidegate_sim::scenario::Mode::Progressive,
+                Mode::Predictive => tidegate_sim::scenario::Mode::Predictive,
+                Mode::Ai | Mode::Message => tidegate_sim::scenario::Mode::Agentless,
             },
             rows: Some((rows * played).ceil() as u32),
             answers: self.answers,
@@ -254,10 +253,10 @@ impl Behaviour<'_> {
             message: (!settings.needs_agents()).then(|| around(self.handle_s)),
             transfers: if settings.needs_agents() { 0.0 } else { 1.0 },
             attempts_max: rules.attempts_max.min(rules.attempts_per_day) as u8,
-            retry_after: simulated::Retries { busy, no_answer, machine, abandoned },
+            retry_after: tidegate_sim::scenario::Retries { busy, no_answer, machine, abandoned },
             calls_per_second: Some(self.per_second_max() * played),
             abandon_cap: rules.abandon_cap_percent / 100.0,
-            ..simulated::Campaign::new(&settings.name, queue, Spread::LogNormal { mean: seconds(talk_s), cv: TALK_CV })
+            ..tidegate_sim::scenario::Campaign::new(&settings.name, queue, Spread::LogNormal { mean: seconds(talk_s), cv: TALK_CV })
         })
     }
 }

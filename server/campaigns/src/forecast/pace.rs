@@ -1,8 +1,9 @@
 //! How fast a campaign dials: one stage after another, as the campaigns that share its agents end.
 
 use super::estimate::seconds;
-use tidegate_sim::internal::ahead::{ForecastError, LiveCampaign, PlayCampaigns};
-use tidegate_sim::internal::campaigns::{Campaign, CampaignOutcome, Retries, Window};
+use tidegate_sim::ahead::{ForecastError, LiveCampaign, PlayCampaigns};
+use tidegate_sim::floor::CampaignOutcome;
+use tidegate_sim::scenario::{Campaign, Retries, Window};
 
 /// Most stages beside other campaigns. Each costs a simulation, so several campaigns may end together.
 const SHARED_MAX: usize = 3;

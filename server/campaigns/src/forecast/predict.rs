@@ -9,11 +9,10 @@ use crate::data::{Campaign, Data};
 use crate::error::{Error, Result, text};
 use crate::row::Row;
 use crate::settings::Mode;
-use tidegate_core::internal::Pacer;
-use tidegate_sim::internal::ahead::{
+use tidegate_core::Pacer;
+use tidegate_sim::ahead::{
     ForecastError, HORIZON_MS, LiveCampaign, PlayCampaigns, Snapshot, campaign_agents, campaign_queues, forecast_campaign,
 };
-use tidegate_sim::internal::campaigns as simulated;
 use tidegate_sim::kernel::Mrg32k3a;
 
 /// Fixed, so that two forecasts differ only by what they were asked.
@@ -43,7 +42,8 @@ impl Subject<'_> {
         let sample = Sample::new(&self.open_rows(), self.data, &mut Mrg32k3a::from_seed(SEED));
         let campaign = estimate.expected().simulated(sample.due(&estimate.rules, now_ms, now_ms + HORIZON_MS))?;
         let hours = sample.hours(&estimate.rules, now_ms);
-        (!hours.is_empty()).then_some(LiveCampaign { campaign: simulated::Campaign { hours, ..campaign }, pacer: self.pacer })
+        (!hours.is_empty())
+            .then_some(LiveCampaign { campaign: tidegate_sim::scenario::Campaign { hours, ..campaign }, pacer: self.pacer })
     }
 
     /// The attempts that come due in a period, if they need agents.

@@ -8,10 +8,10 @@ use crate::rules::{DAY_MS, Effective};
 use crate::schedule::{Next, next};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
-use tidegate_sim::internal::ahead::{HORIZON_MS, STEP_MS};
-use tidegate_sim::internal::campaigns::Window;
+use tidegate_sim::ahead::{HORIZON_MS, STEP_MS};
 use tidegate_sim::kernel::Mrg32k3a;
 use tidegate_sim::kernel::sample::pick;
+use tidegate_sim::scenario::Window;
 
 const ROWS_MAX: usize = 400;
 pub(super) const YEAR_MS: u64 = 366 * DAY_MS;

@@ -13,10 +13,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-use tidegate_model::internal::campaign::{Attempt, AttemptResult, AttemptStage, CampaignAct, CampaignView, Mode, Pacing};
+use tidegate_model::campaign::{Attempt, AttemptResult, AttemptStage, CampaignAct, CampaignView, Mode, Pacing};
 use tidegate_model::output::{Outcome, Refusal};
-use tidegate_services::internal::no_leader;
-use tidegate_services::internal::wall_ms;
+use tidegate_services::{no_leader, wall_ms};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 

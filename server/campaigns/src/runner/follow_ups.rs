@@ -13,7 +13,7 @@ use crate::rules::DAY_MS;
 use crate::triggers::{Ending, Trigger};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
-use tidegate_channels::internal::verified_customer;
+use tidegate_channels::verified_customer;
 use tidegate_model::annotation::{Annotation, Profile};
 use tidegate_model::output::Item;
 use tidegate_model::port::{PortError, TranscriptItem};
@@ -21,7 +21,7 @@ use tidegate_model::record::ContactRecord;
 use tidegate_model::{ContactId, ConversationId, Millis, QueueName, ReasonName, Seq, Timestamp};
 use tidegate_router::events::{Cursor, Event, EventNo, Fact};
 use tidegate_router::node::TaskData;
-use tidegate_services::internal::wall_ms;
+use tidegate_services::wall_ms;
 use tokio::time::{Instant, sleep};
 
 const PAUSE: Duration = Duration::from_millis(250);

@@ -8,11 +8,11 @@ use crate::rules::Effective;
 use crate::settings::Settings;
 use serde_json::json;
 use std::time::Duration;
-use tidegate_channels::internal::{Dispatched, NotStarted, OutboundAttempt};
-use tidegate_model::internal::campaign::{AttemptAct, AttemptKey, AttemptResult};
+use tidegate_channels::{Dispatched, NotStarted, OutboundAttempt};
+use tidegate_model::campaign::{AttemptAct, AttemptKey, AttemptResult};
 use tidegate_model::limits::BODY_BYTES_MAX;
 use tidegate_model::{ConversationId, QueueName};
-use tidegate_services::internal::not_running;
+use tidegate_services::not_running;
 
 /// A result is offered to the log for about as long as a change of leader or a move may take.
 const END_TRIES: u32 = 80;
@@ -38,7 +38,7 @@ impl Launch {
         let account = account.ok_or_else(not_running)?.id;
         let unread = |_| NotStarted::Unavailable("The blocked customers cannot be read".to_owned());
         if !is_call
-            && tidegate_router::internal::is_any_blocked(tenant.node(), tenant.id, row.customer_ids(tenant.id)).map_err(unread)?
+            && tidegate_router::node::is_any_blocked(tenant.node(), tenant.id, row.customer_ids(tenant.id)).map_err(unread)?
         {
             return Err(NotStarted::Invalid("The customer is blocked".to_owned()));
         }

@@ -37,7 +37,7 @@ use super::presets::Preset;
 use super::rules::Rules;
 use serde::Serialize;
 use std::sync::Arc;
-use tidegate_feature::internal::Route;
+use tidegate_feature::Route;
 use utoipa::ToSchema;
 
 /// The default rules and each preset, with every key. They are not legal advice.

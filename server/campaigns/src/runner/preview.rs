@@ -15,11 +15,11 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_channels::internal::{NotStarted, OptOutBy, fill_placeholders};
-use tidegate_feature::internal::{Access, Route};
-use tidegate_model::internal::campaign::{Attempt, AttemptAct, AttemptResult, AttemptStage};
+use tidegate_channels::{NotStarted, OptOutBy, fill_placeholders};
+use tidegate_feature::{Access, Route};
+use tidegate_model::campaign::{Attempt, AttemptAct, AttemptResult, AttemptStage};
 use tidegate_model::{ConversationId, SeatId, output};
-use tidegate_services::internal::no_leader;
+use tidegate_services::no_leader;
 use tokio::time::{Instant, sleep};
 use utoipa::ToSchema;
 

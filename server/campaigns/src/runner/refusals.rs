@@ -11,8 +11,8 @@ use crate::operation::{Request, route};
 use crate::row::{Attempt, Outcome, Row, Status, word};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
-use tidegate_feature::internal::Route;
-use tidegate_services::internal::wall_ms;
+use tidegate_feature::Route;
+use tidegate_services::wall_ms;
 use utoipa::ToSchema;
 
 /// So many refusals in a row are taken for a fault of the account.

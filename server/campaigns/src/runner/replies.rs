@@ -13,12 +13,12 @@ use crate::row::{Outcome, Row};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use tidegate_channels::internal::{OptOutBy, SentNote, verified_customer};
-use tidegate_feature::internal::{Access, Route};
+use tidegate_channels::{OptOutBy, SentNote, verified_customer};
+use tidegate_feature::{Access, Route};
 use tidegate_model::call::CallEvent;
 use tidegate_model::output::Item;
 use tidegate_model::{ConversationId, Millis, Timestamp};
-use tidegate_services::internal::wall_ms;
+use tidegate_services::wall_ms;
 use utoipa::ToSchema;
 
 /// Whom a campaign last wrote to in a conversation.

@@ -16,11 +16,11 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use tidegate_channels::internal::{CampaignRecords, OptOutBy};
-use tidegate_feature::internal::Route;
+use tidegate_channels::{CampaignRecords, OptOutBy};
+use tidegate_feature::Route;
 use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::{ConversationId, Millis, TenantId};
-use tidegate_services::internal::wall_ms;
+use tidegate_services::wall_ms;
 
 const CAUSE: &str = "cause";
 const ANSWER_CHARS_MAX: usize = 1_000;

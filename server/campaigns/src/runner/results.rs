@@ -13,8 +13,8 @@ use crate::rules::Effective;
 use crate::schedule::{Next, next};
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_model::ReasonName;
-use tidegate_model::internal::campaign::{Attempt, AttemptResult, CampaignAct, pack_serials};
-use tidegate_services::internal::wall_ms;
+use tidegate_model::campaign::{Attempt, AttemptResult, CampaignAct, pack_serials};
+use tidegate_services::wall_ms;
 
 /// A campaign and one of its rows.
 pub(super) type RowKey = (u32, u32);

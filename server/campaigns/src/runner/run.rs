@@ -19,12 +19,11 @@ use futures_util::future::join_all;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashSet};
 use std::sync::{Arc, OnceLock};
-use tidegate_channels::internal::NotStarted;
-use tidegate_model::internal::campaign::{AttemptAct, AttemptKey, AttemptResult, CampaignView, Mode, Pacing};
+use tidegate_channels::NotStarted;
+use tidegate_model::campaign::{AttemptAct, AttemptKey, AttemptResult, CampaignView, Mode, Pacing};
 use tidegate_model::output::{self, Refusal};
 use tidegate_model::{ConversationId, Millis, QueueName};
-use tidegate_services::internal::SEND_WITHIN;
-use tidegate_services::internal::wall_ms;
+use tidegate_services::{SEND_WITHIN, wall_ms};
 
 /// Rows that one turn looks at.
 const LOOKS_MAX: usize = 256;

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_channels::internal::OptOutBy;
+use tidegate_channels::OptOutBy;
 use tidegate_model::TenantId;
 use tidegate_router::files;
 use tokio::sync::Notify;

@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
-use tidegate_feature::internal::{Job, JobRunner};
+use tidegate_feature::{Job, JobRunner};
 use tidegate_model::TenantId;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};

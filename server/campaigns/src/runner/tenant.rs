@@ -12,13 +12,13 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 use tidegate_channels::ids;
+use tidegate_model::campaign::{Attempt, AttemptAct, CampaignAct, CampaignId, CampaignView};
 use tidegate_model::input::{Inbound, Input};
-use tidegate_model::internal::campaign::{Attempt, AttemptAct, CampaignAct, CampaignId, CampaignView};
 use tidegate_model::output::Outcome;
 use tidegate_model::port::{BoxFuture, PortError};
 use tidegate_model::{AccountId, ConversationId, CustomerId, NodeId, TenantId, Timestamp};
 use tidegate_router::node::{Cells, NodeHandle};
-use tidegate_services::internal::{LiveForms, OutreachRoute, Senders, no_leader};
+use tidegate_services::{LiveForms, OutreachRoute, Senders, no_leader};
 use tokio::sync::RwLock;
 use tokio::time::Instant;
 
@@ -136,13 +136,13 @@ impl Tenant {
 
     pub(super) async fn views(&self) -> Result<Vec<CampaignView>> {
         let now = self.node().cell().log_time();
-        self.node().query(self.id, move |machine| tidegate_core::internal::campaigns(machine, now)).await.map_err(busy)
+        self.node().query(self.id, move |machine| tidegate_core::tenant::campaigns(machine, now)).await.map_err(busy)
     }
 
     /// None once it is settled.
     pub(super) async fn attempt(&self, conversation: ConversationId) -> Result<Option<Attempt>> {
         self.catch_up().await?;
-        self.node().query(self.id, move |machine| tidegate_core::internal::attempt(machine, conversation)).await.map_err(busy)
+        self.node().query(self.id, move |machine| tidegate_core::tenant::attempt(machine, conversation)).await.map_err(busy)
     }
 
     pub(super) async fn change(&self, campaign: u32, act: CampaignAct<'_>) -> Result<Outcome> {

@@ -3,7 +3,7 @@
 use super::refusals::RUN_LENGTH;
 use super::status::{Idle, Reason};
 use std::collections::{BTreeMap, BTreeSet};
-use tidegate_channels::internal::NotStarted;
+use tidegate_channels::NotStarted;
 
 /// So many consecutive attempts must fail for an outage. They are counted in the order in which they began, because failures
 /// come back sooner than answers.

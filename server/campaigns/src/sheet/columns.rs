@@ -7,7 +7,7 @@ use crate::consent_header::{ATTRIBUTE_PREFIX, ConsentHeader, is_in, key};
 use crate::error::{Text, shown, text};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
-use tidegate_model::internal::spreadsheet::unguarded_text;
+use tidegate_model::spreadsheet::unguarded_text;
 use utoipa::ToSchema;
 
 // Headers and values are compared by their letters and digits, in lower case.

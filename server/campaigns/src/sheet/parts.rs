@@ -10,10 +10,9 @@ use encoding_rs::{GB18030, UTF_8};
 use std::collections::BTreeMap;
 use std::io::{Cursor, Read};
 use std::sync::Arc;
-use tidegate_exchange::internal::apply_formats;
 use tidegate_exchange::problem::Place;
 use tidegate_exchange::sheet::Book;
-use tidegate_exchange::table::{DateOrder, Options, Source, Table};
+use tidegate_exchange::table::{DateOrder, Options, Source, Table, apply_formats};
 use zip::ZipArchive;
 
 const UNPACKED_BYTES_MAX: usize = 256 << 20;

@@ -9,7 +9,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_channels::internal::{OtherShards, ShardAnswer};
+use tidegate_channels::{OtherShards, ShardAnswer};
 use tidegate_model::TenantId;
 use tidegate_model::port::BoxFuture;
 use tokio::time::timeout;

@@ -16,8 +16,7 @@ use hyper_util::rt::{TokioExecutor, TokioIo};
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_model::NodeId;
-use tidegate_wire::NodeWire;
-use tidegate_wire::internal::{ConnectionId, connection_to, open_stream};
+use tidegate_wire::{ConnectionId, NodeWire, connection_to, open_stream};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::{Mutex, Semaphore, watch};
 

@@ -2,8 +2,7 @@
 
 use futures_util::future::BoxFuture;
 use tidegate_http::Problem;
-use tidegate_model::internal::ShardId;
-use tidegate_model::{NodeId, TenantId};
+use tidegate_model::{NodeId, ShardId, TenantId};
 use tidegate_wire::NodeWire;
 use tokio::sync::watch;
 

@@ -26,7 +26,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
-use tidegate_channels::internal::ShardAnswer;
+use tidegate_channels::ShardAnswer;
 use tidegate_model::{NodeId, TenantId};
 use tidegate_router::gauge::Gauges;
 use tokio::sync::watch;

@@ -16,10 +16,8 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::net::SocketAddr;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
-use tidegate_http::Problem;
-use tidegate_http::internal::Elsewhere;
-use tidegate_model::internal::ShardId;
-use tidegate_model::{Millis, NodeId, TenantId};
+use tidegate_http::{Elsewhere, Problem};
+use tidegate_model::{Millis, NodeId, ShardId, TenantId};
 use tokio::time::{Instant, sleep, timeout};
 use tower::Service;
 

@@ -8,7 +8,7 @@ use axum::http::{Method, header};
 use data_encoding::BASE64URL_NOPAD;
 use serde::Deserialize;
 use tidegate_channels::auth::TOKEN_BYTES_MAX;
-use tidegate_channels::internal::{is_served_anywhere, percent_decode_str};
+use tidegate_channels::{is_served_anywhere, percent_decode_str};
 use tidegate_model::TenantId;
 
 /// Who answers a request.

@@ -21,12 +21,9 @@ use std::net::TcpStream;
 use std::ops::ControlFlow::{self, Break, Continue};
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
-use tidegate_channels::ids;
-use tidegate_channels::internal::{Inboxes, derive_accept_key, percent_decode_str};
-use tidegate_channels::problem;
+use tidegate_channels::{Inboxes, derive_accept_key, ids, percent_decode_str, problem};
 use tidegate_model::{ConversationId, Millis};
 use tidegate_router::admission::Admission;
-use tidegate_router::internal::{count_called, has_contact, waiting_turn};
 use tidegate_router::node::Cells;
 
 /// A longer request takes the usual way.
@@ -132,7 +129,7 @@ impl Screen {
     fn waiting_line(&self, request: &Request) -> Option<Response> {
         let query = request.uri().query().filter(|_| request.uri().path() == WAITING_LINE && request.method() == Method::GET)?;
         let (tenant, account) = self.inboxes.account(&unescape(query.strip_prefix("inbox=")?)?)?;
-        let turn = waiting_turn(&self.admission, tenant, account)?;
+        let turn = self.admission.turn(tenant, account)?;
         let now = SystemTime::now().duration_since(UNIX_EPOCH).ok()?;
         let [now_ms, turn_ms, head_start_ms] = [now, now.saturating_sub(turn.delay), turn.head_start].map(|time| time.as_millis());
         let body = format!(r#"{{"line":{{"now_ms":{now_ms},"turn_ms":{turn_ms},"head_start_ms":{head_start_ms}}}}}"#);
@@ -148,7 +145,7 @@ impl Screen {
         if let Some((inbox, _)) = target.strip_suffix(CALLED).and_then(socket_query)
             && let Some((tenant, account)) = self.inboxes.account(&inbox)
         {
-            count_called(&self.admission, tenant, account);
+            self.admission.count_called(tenant, account);
         }
     }
 
@@ -166,7 +163,7 @@ impl Screen {
     fn refuse(&self, visitor: &Visitor<'_>) -> Option<Millis> {
         let (tenant, account) = self.inboxes.account(&visitor.inbox)?;
         if let Some(conversation) = visitor.conversation.or_else(|| visitor.id.map(|id| ids::conversation(account, id, false)))
-            && has_contact(self.cells.as_ref().filter(|cells| cells.of(tenant).has_tenant(tenant))?, tenant, conversation)
+            && self.cells.as_ref().filter(|cells| cells.of(tenant).has_tenant(tenant))?.has_contact(tenant, conversation)
         {
             return None;
         }

@@ -9,11 +9,10 @@ use super::stored::{Cache, Past, Wanted};
 use crate::workforce::person_id;
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
-use tidegate_core::internal::{campaigns, is_campaign_contact};
 use tidegate_core::policy::WholePolicy;
-use tidegate_core::tenant::SeatView;
+use tidegate_core::tenant::{SeatView, campaigns, is_campaign_contact};
 use tidegate_core::{AgentView, ConversationView, OwnerRole, Tenant};
-use tidegate_history::internal::StaySample;
+use tidegate_history::StaySample;
 use tidegate_model::output::Presence;
 use tidegate_model::policy::{AI_SKILL, AgentProfile, Requirement};
 use tidegate_model::{AccountId, ClassName, ContactId, Millis, QueueName, SeatId, SkillName, TenantId, Timestamp};
@@ -21,9 +20,10 @@ use tidegate_router::http::Problem;
 use tidegate_router::node::NodeHandle;
 use tidegate_router::statistics::WINDOW;
 use tidegate_router::statistics::recent::{Recent, Spells};
-use tidegate_sim::internal::Pauses;
-use tidegate_sim::internal::ahead::{CONTACTS_MAX, History, Kind, Member, Open, QueueState, Snapshot, Spell, Stored};
-use tidegate_workforce::internal::{PersonId, WorkingPeriods};
+use tidegate_sim::ahead::{CONTACTS_MAX, History, Kind, Member, Open, QueueState, Snapshot, Spell, Stored};
+use tidegate_sim::scenario::Pauses;
+use tidegate_workforce::WorkingPeriods;
+use tidegate_workforce::centre::PersonId;
 
 /// Conversation slots that one query looks at.
 const SLOTS: u32 = 2_048;

@@ -9,7 +9,7 @@ use std::ops::RangeInclusive;
 use tidegate_core::policy::{PeakAction, PeakPlan};
 use tidegate_model::{TenantId, Timestamp};
 use tidegate_router::statistics::WINDOW;
-use tidegate_sim::internal::ahead::{QueueState, SLOT_MS, Spell};
+use tidegate_sim::ahead::{QueueState, SLOT_MS, Spell};
 
 /// The shortest time without a plan that a queue's own rate is read from.
 const UNDIVERTED_MS_MIN: f64 = 300_000.0;
@@ -117,7 +117,7 @@ fn own_per_ms(queue: &QueueState, is_on: impl Fn(u64) -> bool) -> Option<f64> {
 mod tests {
     use super::*;
     use tidegate_core::policy::WholePolicy;
-    use tidegate_sim::internal::ahead::{History, Slot};
+    use tidegate_sim::ahead::{History, Slot};
 
     const NOW: Timestamp = Timestamp(36_000_000);
     const POLICY: &str = "name = 'shop'\ndefault_queue = 'orders'\ndefault_class = 'regular'\n[[class]]\nname = 'regular'\n\

@@ -17,8 +17,9 @@ use tidegate_model::port::BoxFuture;
 use tidegate_model::{TenantId, Timestamp};
 use tidegate_router::http::{Forecaster, Problem, WhatIf, WhatIfError};
 use tidegate_router::node::NodeHandle;
-use tidegate_sim::internal::ahead::{self, ForecastError, HORIZON_MS, LiveCampaign, Proposal, Question, Snapshot, Traffic};
-use tidegate_workforce::internal::{WorkingPeriods, scheduled_pauses, working_periods};
+use tidegate_sim::ahead;
+use tidegate_sim::ahead::{ForecastError, HORIZON_MS, LiveCampaign, Proposal, Question, Snapshot, Traffic};
+use tidegate_workforce::{WorkingPeriods, scheduled_pauses, working_periods};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 /// About a tenth of a core that another thread wants. The lowest priority would starve a forecast when it is needed most.

@@ -1,7 +1,7 @@
 //! Who works in the next hour: the published schedule, corrected by who is there now.
 
 use std::ops::Range;
-use tidegate_sim::internal::ahead::HORIZON_MS;
+use tidegate_sim::ahead::HORIZON_MS;
 
 /// An agent who is this late is still expected.
 const GRACE_MS: i64 = 5 * 60_000;

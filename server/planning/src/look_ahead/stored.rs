@@ -8,11 +8,11 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 use tidegate_core::policy::WholePolicy;
-use tidegate_history::internal::{ReadyMinutes, SlotTraffic, StaySample, TrafficScope, ready_minutes, slot_traffic, traffic_scope};
-use tidegate_history::{Error, History};
+use tidegate_history::traffic_scope;
+use tidegate_history::{Error, History, ReadyMinutes, SlotTraffic, StaySample, TrafficScope, ready_minutes, slot_traffic};
 use tidegate_model::policy::AgentProfile;
 use tidegate_model::{Millis, QueueName, SeatId, TenantId, Timestamp};
-use tidegate_sim::internal::ahead::{SLOT_MS, SLOTS, STORED_DAYS, Shift, Slot, same_time, shift_times, window_start};
+use tidegate_sim::ahead::{SLOT_MS, SLOTS, STORED_DAYS, Shift, Slot, same_time, shift_times, window_start};
 
 /// Tenants whose history is kept: those that asked last.
 const TENANTS_MAX: usize = 8;

@@ -3,13 +3,11 @@
 use jiff::tz::TimeZone;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::Range;
-use tidegate_core::internal::desk_mail;
+use tidegate_core::policy::desk_mail;
 use tidegate_core::{Tenant, payload};
-use tidegate_handler::internal::text;
-use tidegate_history::internal::{
-    AgentPeriod, agent_periods, complete_since, demand, finished_stays, in_use_since, recent_stays, traffic_scope,
-};
-use tidegate_history::{History, Interval, Labels, boundaries};
+use tidegate_handler::{Error, ErrorKind, Result, text};
+use tidegate_history::{AgentPeriod, History, Interval, Labels, agent_periods, boundaries, complete_since, demand};
+use tidegate_history::{finished_stays, in_use_since, recent_stays, traffic_scope};
 use tidegate_model::input::{Admin, Input};
 use tidegate_model::name::{Level, symbol};
 use tidegate_model::output::Outcome;
@@ -17,8 +15,8 @@ use tidegate_model::policy::{AI_SKILL, AgentProfile, Desk, Requirement, Target};
 use tidegate_model::port::{Ingress, PortError};
 use tidegate_model::{AccountId, Millis, QueueName, ReasonName, SeatId, TenantId, Timestamp};
 use tidegate_router::node::Cells;
-use tidegate_workforce::internal::{ActivePolicy, AgentState, Centre, Error, ErrorKind, Person, PersonId, Queue, Recorded, Result};
-use tidegate_workforce::internal::{Contact, StatePeriod, Volume};
+use tidegate_workforce::centre::Volume;
+use tidegate_workforce::centre::{ActivePolicy, AgentState, Centre, Contact, Person, PersonId, Queue, Recorded, StatePeriod};
 use tokio::runtime::Handle;
 
 const DAY: Millis = Millis(86_400_000);
@@ -54,7 +52,7 @@ impl Names {
 }
 
 pub(crate) fn person_id(seat: SeatId, removals: u32) -> PersonId {
-    PersonId(tidegate_feature::internal::person_id(seat, removals))
+    PersonId(tidegate_feature::person_id(seat, removals))
 }
 
 fn timestamp(ms: i64) -> Timestamp {

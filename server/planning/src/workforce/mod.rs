@@ -15,18 +15,16 @@ use receipts::Receipts;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_feature::internal::{Job, Leader, Request, Resend, RouteGroup, kinds};
-use tidegate_handler::internal::{Error, text};
+use tidegate_feature::{Job, Leader, Request, Resend, RouteGroup, kinds};
+use tidegate_handler::{Error, Language, Records, text};
 use tidegate_history::History;
 use tidegate_http::Problem;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{SeatId, TenantId};
-use tidegate_router::internal::Removal;
+use tidegate_people::Removal;
 use tidegate_router::node::Cells;
-use tidegate_services::internal::{
-    self as services, Deciding, Family, Feature, KeepsTenant, Reading, Replicas, Stores, TenantStore,
-};
-use tidegate_workforce::internal::{Caller, Context, Jobs, Language, Records};
+use tidegate_services::{Deciding, Family, Feature, KeepsTenant, Reading, Replicas, Stores, TenantStore};
+use tidegate_workforce::{Caller, Context, Jobs};
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 
@@ -84,7 +82,7 @@ fn lower_priority() {
 
 impl Workforce {
     /// Call it within the runtime.
-    pub fn new(context: &services::Context) -> Arc<Self> {
+    pub fn new(context: &tidegate_services::Context) -> Arc<Self> {
         let cells = &context.cells;
         let threads = std::thread::available_parallelism().map_or(1, usize::from);
         let workforce = Arc::new(Self {
@@ -178,7 +176,7 @@ impl Feature for Workforce {
         routes::all()
     }
 
-    fn jobs(self: Arc<Self>, _: &services::Context) -> Vec<Job> {
+    fn jobs(self: Arc<Self>, _: &tidegate_services::Context) -> Vec<Job> {
         vec![Job::new("workforce", self, Self::run)]
     }
 

@@ -5,7 +5,7 @@
 
 use parking_lot::Mutex;
 use std::collections::BTreeSet;
-use tidegate_handler::internal::{Action, Change, Error, ErrorKind, Response, Result, Store};
+use tidegate_handler::{Action, Change, Error, ErrorKind, Response, Result, Store};
 use tidegate_router::http::KEPT_FOR;
 
 /// A record's key is its time and its write's id. It holds the hash of the request's body, and then the response's.
@@ -110,7 +110,7 @@ fn keep(store: &dyn Store, id: &str, now_ms: i64, bytes: &[u8]) -> Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tidegate_handler::internal::LocalStore;
+    use tidegate_handler::LocalStore;
 
     #[test]
     fn a_repeated_write_gets_its_response_while_its_receipt_is_among_the_latest_and_a_day_old_at_most() {

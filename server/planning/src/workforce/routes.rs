@@ -3,13 +3,15 @@
 use super::receipts::{Outcome, forget_responses};
 use super::{PREFIX, Workforce};
 use std::sync::{Arc, LazyLock};
-use tidegate_feature::internal::{Access, Paging, Reply, Request, Route, RouteGroup, Topic};
+use tidegate_feature::{Access, Paging, Reply, Request, Route, RouteGroup, Topic};
+use tidegate_handler::Error;
 use tidegate_http::Problem;
 use tidegate_http::schema::{any_text, integer};
 use tidegate_model::Millis;
 use tidegate_router::auth::{Permission, Role};
-use tidegate_services::internal::{describe_handler, problem, reply};
-use tidegate_workforce::internal::{self as library, Caller, Context, Error, Operation, PersonId};
+use tidegate_services::{describe_handler, problem, reply};
+use tidegate_workforce::centre::PersonId;
+use tidegate_workforce::{Caller, Context, Operation};
 
 const TOPIC: Topic = Topic { name: "CALL WORKFORCE", is_compressed: false };
 pub(super) const ERASE: &str = "eraseWorkforcePerson";
@@ -20,8 +22,8 @@ const APPROVERS: Access = Access::Roles(&[Role::Supervisor, Role::Operator, Role
 
 pub(super) fn all() -> RouteGroup<Workforce> {
     static PATHS: LazyLock<Vec<String>> =
-        LazyLock::new(|| library::operations().iter().map(|operation| format!("{PREFIX}{}", operation.path)).collect());
-    let routes = library::operations().iter().zip(PATHS.iter()).map(|(operation, path)| route(operation, path));
+        LazyLock::new(|| tidegate_workforce::operations().iter().map(|operation| format!("{PREFIX}{}", operation.path)).collect());
+    let routes = tidegate_workforce::operations().iter().zip(PATHS.iter()).map(|(operation, path)| route(operation, path));
     RouteGroup::new(routes.chain([Route::internal(ERASE, TOPIC, Workforce::erase_person)])).with_tag(
         "workforce",
         "Forecasts, schedules, agents' requests, adherence and the day's plan. Texts follow `Accept-Language`.",
@@ -52,7 +54,7 @@ fn route(operation: &'static Operation, path: &'static str) -> Route<Workforce> 
     }
     if operation.has_revision {
         route = route.tagged(&["revision"]);
-    } else if library::operations().iter().any(|read| read.has_revision && read.path == operation.path) {
+    } else if tidegate_workforce::operations().iter().any(|read| read.has_revision && read.path == operation.path) {
         route = route.changes(path);
     }
     // Callers page with `cursor` and `limit`.
@@ -60,13 +62,13 @@ fn route(operation: &'static Operation, path: &'static str) -> Route<Workforce> 
     public.fold(route, |route, (name, description)| route.query(name, any_text(), description))
 }
 
-fn access(access: library::Access) -> Access {
+fn access(access: tidegate_workforce::Access) -> Access {
     match access {
-        library::Access::Plan => PLANNERS,
-        library::Access::Approve => APPROVERS,
-        library::Access::Own => Access::Seat,
-        library::Access::Staff => Access::SeatOr(Permission::Simulate),
-        library::Access::Public => Access::Anybody,
+        tidegate_workforce::Access::Plan => PLANNERS,
+        tidegate_workforce::Access::Approve => APPROVERS,
+        tidegate_workforce::Access::Own => Access::Seat,
+        tidegate_workforce::Access::Staff => Access::SeatOr(Permission::Simulate),
+        tidegate_workforce::Access::Public => Access::Anybody,
     }
 }
 
@@ -76,7 +78,7 @@ impl Workforce {
         let erase = move || {
             let store = &self.tenant(request.tenant).store;
             let cx = self.context(request.tenant, store, Caller::default(), false);
-            let count = library::erase_person(&cx, &PersonId(String::from_utf8_lossy(&request.body).into_owned()))?;
+            let count = tidegate_workforce::erase_person(&cx, &PersonId(String::from_utf8_lossy(&request.body).into_owned()))?;
             if count > 0 {
                 // The results of jobs and the kept responses have whole schedules.
                 self.jobs.forget(request.tenant.0);
@@ -85,13 +87,13 @@ impl Workforce {
             Ok(count)
         };
         let count = tokio::task::spawn_blocking(erase).await.unwrap_or_else(|_| Err(Error::internal("see the node's log")));
-        Reply::json(&count.map_err(|error| problem(&error, library::Language::English))?)
+        Reply::json(&count.map_err(|error| problem(&error, tidegate_handler::Language::English))?)
     }
 
     async fn serve(self: Arc<Self>, operation: &'static Operation, request: Request) -> Result<Reply, Problem> {
         let id = request.tenant;
         let tenant = self.tenant(id);
-        let language = library::language_of(&request.accept_language);
+        let language = tidegate_handler::language_of(&request.accept_language);
         let role = request.role();
         let approves = role.is_some_and(|role| APPROVERS.admits(role, false));
         let lane = match role {
@@ -113,7 +115,7 @@ impl Workforce {
         };
         // Agents' writes are short or harmless to repeat, and must not push out the planners' receipts.
         let write_id = request.write_id.filter(|_| approves && operation.audit.is_some());
-        let parameters = library::Request { params: request.params, query: request.query };
+        let parameters = tidegate_workforce::Request { params: request.params, query: request.query };
         let body = request.body;
         let done = tokio::task::spawn_blocking(move || {
             let _permits = permits;
@@ -143,7 +145,7 @@ impl Workforce {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use library::Access::{Approve, Own, Plan, Staff};
+    use tidegate_workforce::Access::{Approve, Own, Plan, Staff};
 
     #[test]
     fn roles_have_the_documented_access() {

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_ai::internal::ConversationReview;
+use tidegate_ai::ConversationReview;
 use tidegate_ai::overseer::Alert;
 use tidegate_answers::review::Reviewer;
 use tidegate_model::input::InboundAct;

@@ -2,9 +2,8 @@
 
 use super::replies::{EXPLAINED, Services};
 use serde_json::{Map, Value, json};
-use tidegate_answers::internal::form::{Context, Ending, Event, State, Step as FormStep};
-use tidegate_core::internal::ended_contact;
-use tidegate_core::tenant::ConversationView;
+use tidegate_answers::form::{Context, Ending, Event, State, Step as FormStep};
+use tidegate_core::tenant::{ConversationView, ended_contact};
 use tidegate_model::annotation::Annotation;
 use tidegate_model::call::CallEvent;
 use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};

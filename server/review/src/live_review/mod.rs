@@ -15,12 +15,12 @@ use replies::Replies;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tidegate_answers::review::Reviewer;
-use tidegate_feature::internal::Job;
+use tidegate_feature::Job;
 use tidegate_model::input::InboundAct;
 use tidegate_model::{EventId, TenantId};
 use tidegate_router::behaviour::{Step, StepError};
 use tidegate_router::node::NodeHandle;
-use tidegate_services::internal::Context;
+use tidegate_services::Context;
 use tokio::sync::watch;
 
 /// Rules of the tenants whose conversations are reviewed.

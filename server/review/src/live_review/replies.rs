@@ -19,7 +19,7 @@ use tidegate_model::{AccountId, ConversationId, TenantId};
 use tidegate_router::actors::OutboxKey;
 use tidegate_router::behaviour::{Behaviour, Step, StepError};
 use tidegate_router::node::NodeHandle;
-use tidegate_services::internal::{Context, LiveForms, Senders};
+use tidegate_services::{Context, LiveForms, Senders};
 
 /// Tells these ids from those of channels.
 pub(super) const EXPLAINED: u128 = 0x7469_6465_6761_7465_2065_7870_6c61_696e;

@@ -7,7 +7,7 @@ use super::replies::Services;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_core::Tenant;
-use tidegate_core::internal::ended_contact;
+use tidegate_core::tenant::ended_contact;
 use tidegate_model::output::{Effect, Item};
 use tidegate_model::record::Exit;
 use tidegate_model::survey::Questions;
@@ -50,7 +50,7 @@ pub(super) async fn on_ended(services: &Arc<Services>, step: &Step, exit: Exit) 
                 node.query(tenant, move |machine| Some((questions(machine, &record)?, has_unsent_replies(machine, &record))));
             match (look.await, senders.get(key)) {
                 (Ok(Some((questions, false))), Some((account, channel))) => {
-                    let base_url = tidegate_router::internal::base_url(api, tenant);
+                    let base_url = api.base_url(tenant);
                     channel.survey_with_link(&account, (record.conversation, record.contact), questions, base_url).await;
                     return;
                 }

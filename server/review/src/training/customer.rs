@@ -3,7 +3,7 @@
 use tidegate_answers::text::phrases::Phrases;
 use tidegate_answers::text::plain;
 use tidegate_http::Problem;
-use tidegate_router::internal::training::Exercise;
+use tidegate_router::http::workplace::training::Exercise;
 
 /// Messages in a row without progress, after which the trainee gets a hint.
 const STALLS_BEFORE_HINT: usize = 2;

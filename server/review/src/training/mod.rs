@@ -18,7 +18,7 @@ use tidegate_answers::review::Reviewer;
 use tidegate_http::Problem;
 use tidegate_model::TenantId;
 use tidegate_router::http::Api;
-use tidegate_router::internal::training::{Attempt, Coach, Exercise, PracticeState, attach};
+use tidegate_router::http::workplace::training::{Attempt, Coach, Exercise, PracticeState, attach};
 
 const BUILT_IN: [&str; 2] = [include_str!("exercises.en.toml"), include_str!("exercises.zh.toml")];
 

@@ -2,10 +2,9 @@
 
 use super::customer::Customer;
 use std::cmp::Reverse;
-use tidegate_answers::internal::coaching;
-use tidegate_answers::review::{Figures, Finding, Message, Reviewer, Severity, Side, Watch};
+use tidegate_answers::review::{Figures, Finding, Message, Reviewer, Severity, Side, Watch, coaching};
 use tidegate_http::Problem;
-use tidegate_router::internal::training::{
+use tidegate_router::http::workplace::training::{
     Attempt, Exercise, PracticeCheck, PracticeCheckKind as Kind, PracticeLine, PracticeScore, PracticeState, TURNS_MAX,
 };
 

@@ -2,7 +2,7 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tidegate_router::internal::training::{Exercise, ExerciseFact, ExerciseReaction, PASS_MARK};
+use tidegate_router::http::workplace::training::{Exercise, ExerciseFact, ExerciseReaction, PASS_MARK};
 
 /// An exercise of trainee mode: what a simulated customer says, and how the trainee is judged.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]

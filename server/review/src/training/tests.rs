@@ -4,8 +4,8 @@ use super::play::play;
 use super::{built_in, check};
 use serde_json::json;
 use tidegate_answers::review::Reviewer;
-use tidegate_router::internal::declared::Item;
-use tidegate_router::internal::training::{Attempt, Exercise, PracticeState};
+use tidegate_router::http::workplace::declared::Item;
+use tidegate_router::http::workplace::training::{Attempt, Exercise, PracticeState};
 
 fn parcel() -> Exercise {
     built_in().expect("they parse").remove("late-parcel-en").expect("it is built in")

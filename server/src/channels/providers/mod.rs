@@ -9,11 +9,11 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_channels::channel::{Channel, Check, Egress, Host, RunsOn, Started, Terms, TestStep};
-use tidegate_channels::internal::{ProviderAccounts, ProviderConfig};
 use tidegate_channels::kit::{self, KitConfig, Machine, Profile};
 use tidegate_channels::provider::{Account, Allowance, Rate, Secret};
 use tidegate_channels::wechat::crypto::Key;
 use tidegate_channels::wechat::{KefuConfig, OfficialConfig};
+use tidegate_channels::{ProviderAccounts, ProviderConfig};
 use tidegate_model::Millis;
 use tidegate_model::policy::AccountProfile;
 

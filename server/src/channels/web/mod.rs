@@ -11,9 +11,9 @@ use tidegate_channels::allow::{AllowList, Names};
 use tidegate_channels::auth::system_clock;
 use tidegate_channels::channel::{Channel, Check, Host, Started};
 use tidegate_channels::config::{Both, Face};
-use tidegate_channels::internal::{Brand, Callbacks, Ice, LiveInbox, Logo, WebService, enable_video, show_call_offers};
 use tidegate_channels::provider::Account;
-use tidegate_channels::{Config, Inbox, Key, KeyRing, MediaType, NameTable, TokenAuthority};
+use tidegate_channels::web::{Callbacks, WebService};
+use tidegate_channels::{Brand, Config, Ice, Inbox, Key, KeyRing, LiveInbox, Logo, MediaType, NameTable, TokenAuthority};
 use tidegate_model::policy::Delivery;
 use tidegate_model::port::BoxFuture;
 use tidegate_model::{AccountId, TenantId};
@@ -151,8 +151,8 @@ impl Channel for Web {
     async fn start(&self, _: Vec<(Account, WebInbox)>, host: Host) -> Started {
         let sockets = self.0.as_ref().ok_or("web chat starts only as part of a server")?;
         let service = sockets.web.get_or_init(|| WebService::new(Arc::clone(&sockets.shared)));
-        show_call_offers(service, &host);
-        enable_video(&sockets.shared, &host);
+        service.show_call_offers(&host);
+        sockets.shared.enable_video(&host);
         Ok(Box::new(Arc::clone(service)))
     }
 }

@@ -5,8 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use tidegate_channels::WebLimits;
-use tidegate_channels::internal::IceSettings;
+use tidegate_channels::{IceSettings, WebLimits};
 
 /// Limits of customers on the web, for each node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]

@@ -4,8 +4,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-pub use tidegate_ai_agents::internal::AiMode;
-use tidegate_answers::internal::Thresholds;
+pub use tidegate_ai_agents::AiMode;
+use tidegate_answers::Thresholds;
 
 /// An AI agent: a seat that answers from FAQs and hands over to human agents (docs/guides/answers.md). It has the skill `ai`; the
 /// policy decides which contacts it gets.

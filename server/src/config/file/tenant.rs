@@ -2,8 +2,8 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tidegate_model::internal::size;
 use tidegate_model::limits::Limits;
+use tidegate_model::size;
 
 /// How much a tenant has room for.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Serialize, JsonSchema)]

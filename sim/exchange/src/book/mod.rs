@@ -17,10 +17,12 @@ pub mod graft;
 pub mod results;
 
 mod grid;
-pub(crate) mod internal;
 mod sheets;
 mod writer;
 mod xml;
+
+pub use grid::{GridRow, grid};
+pub use writer::{Cell, Chart, MEDIA_TYPE, Sheet, write};
 
 /// Unpacked bytes of a part that is changed.
 const PART_BYTES_MAX: u64 = 256 << 20;

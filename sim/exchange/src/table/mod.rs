@@ -21,6 +21,7 @@ pub(crate) mod values;
 pub(crate) mod when;
 mod wide;
 
+pub use column::{Column, apply_formats, columns, displayed, header, multiline_fields, preview, skipped_lines};
 pub use filter::Filter;
 pub(crate) use layout::{Known, commonest};
 pub(crate) use names::Name;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_sim::calibrate::{AgentId, At, ClassId, Ended, Observed, Service};
-use tidegate_sim::internal::Pauses;
+use tidegate_sim::scenario::Pauses;
 
 /// A longer gap ends a shift.
 const SHIFT_GAP_MS: i64 = 30 * 60_000;

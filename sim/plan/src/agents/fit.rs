@@ -12,14 +12,13 @@ use std::collections::BTreeMap;
 use tidegate_sim::calibrate::read::ReadReport;
 use tidegate_sim::calibrate::scenario::{RecordedDay, ScenarioError, policy_text};
 use tidegate_sim::calibrate::slowdown::MIN_SHARED;
-use tidegate_sim::calibrate::{
-    AgentId, At, CalibrateError, Calibration, ClassId, DayNumber, Ended, History, Observed, Service, Standing, calibrate,
-};
+use tidegate_sim::calibrate::tally_within;
+use tidegate_sim::calibrate::{AgentId, At, CalibrateError, Calibration, ClassId, DayNumber, Ended, History, Observed, Service};
+use tidegate_sim::calibrate::{Standing, breaks_follow_queue, calibrate, day_without_agents, handle_factor, logged_work};
 use tidegate_sim::floor::{Happened, Setup};
-use tidegate_sim::internal::{Pauses, breaks_follow_queue, day_without_agents, handle_factor, logged_work, tally_within};
 use tidegate_sim::kernel::Streams;
 use tidegate_sim::run::Crew;
-use tidegate_sim::scenario::{Group, ROWS_MAX, Scenario, Shift, Span, Staffing};
+use tidegate_sim::scenario::{Group, Pauses, ROWS_MAX, Scenario, Shift, Span, Staffing};
 
 /// Of a long or large log, the latest days with about so many contacts give the pauses.
 const COUNTED_CONTACTS: usize = 200_000;

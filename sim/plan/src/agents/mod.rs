@@ -20,10 +20,9 @@ use rates::rounded;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use tidegate_sim::calibrate::{Calibration, Ended, History};
-use tidegate_sim::internal::Pauses;
 use tidegate_sim::output::student::t_quantile;
 use tidegate_sim::run::Crew;
-use tidegate_sim::scenario::{Span, Spread};
+use tidegate_sim::scenario::{Pauses, Span, Spread};
 
 /// Agents' habits drift, so only so many of a log's latest days are fitted.
 pub const FITTED_DAYS: i64 = 14;
@@ -83,7 +82,7 @@ pub fn logged_queues(
     let mut work = BTreeMap::new();
     for are_chats in [false, true] {
         let is_kept = |queue: &str| !is_mail(queue) && is_chat(queue) == are_chats;
-        let fitted = FittedLog::new(&tidegate_sim::internal::only_classes(log, is_kept, !are_chats), SEED, crew)?;
+        let fitted = FittedLog::new(&tidegate_sim::calibrate::only_classes(log, is_kept, !are_chats), SEED, crew)?;
         let is_blended = blended_share(log, is_kept) > BLENDED_SHARE_MAX;
         let fitted = fitted.map(|fitted| FittedLog { agents: fitted.agents.filter(|_| !is_blended), ..fitted });
         work.extend(fitted.iter().flat_map(FittedLog::work).filter(|(queue, _)| is_kept(queue)));

@@ -5,7 +5,7 @@
 use super::day::{Day, Gap, Shift, Timeline};
 use std::collections::BTreeMap;
 use tidegate_sim::calibrate::AgentId;
-use tidegate_sim::internal::{ByPhase, Pauses};
+use tidegate_sim::scenario::{ByPhase, Pauses};
 
 /// Returns without which there is no model.
 const RETURNS_MIN: f64 = 100.0;

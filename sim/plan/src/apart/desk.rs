@@ -5,8 +5,7 @@
 //! one. It knows no staffing and plays nothing.
 
 use tidegate_sim::floor::Setup;
-use tidegate_sim::internal::can_serve;
-use tidegate_sim::scenario::Demand;
+use tidegate_sim::scenario::{Demand, can_serve};
 
 /// Some demands with the groups that are theirs.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -19,9 +19,8 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use tidegate_sim::erlang::Target as Aim;
 use tidegate_sim::erlang::varying::Approach;
-use tidegate_sim::internal::{can_serve, queues};
 use tidegate_sim::run::PairSums;
-use tidegate_sim::scenario::Demand;
+use tidegate_sim::scenario::{Demand, can_serve, queues};
 
 /// Unions of groups are added up to so many rows.
 const ROWS_MAX: usize = 24;

@@ -96,6 +96,12 @@ pub(crate) fn fold(text: &mut String, line: &str) {
     text.push_str("\r\n");
 }
 
+/// Adds a property to an iCalendar text, with its value escaped and its line folded.
+pub fn calendar_line(text: &mut String, name: &str, value: &str) {
+    use crate::exchange::calendar::{escaped, fold};
+    fold(text, &format!("{name}:{}", escaped(value)));
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -14,7 +14,7 @@ mod need;
 mod roster;
 mod rules;
 
-pub use calendar::calendar;
+pub use calendar::{calendar, calendar_line};
 pub use need::{Gain, Need, NeedError, SkillSet};
 pub use roster::{
     ROSTER_BYTES_MAX, ROSTER_COLUMNS, ROSTER_ROWS_MAX, RosterFault, RosterFaults, read_roster, roster_day, write_roster,

@@ -7,7 +7,7 @@
 use super::outcomes::{Handled, Outcome};
 use super::{AgentRow, Levels};
 use std::collections::BTreeMap;
-use tidegate_core::internal::LEVEL_MAX;
+use tidegate_core::policy::LEVEL_MAX;
 
 /// Longer handle times count as this quantile of their queue, so that one forgotten wrap-up makes nobody slow.
 const LONGEST: f64 = 0.99;

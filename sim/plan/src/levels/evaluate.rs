@@ -7,7 +7,7 @@ use crate::agents::{FITTED_DAYS, Fit};
 use crate::backtest::BacktestError;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
-use tidegate_core::internal::{AgentLevels, LevelledAgent};
+use tidegate_core::policy::{AgentLevels, LevelledAgent};
 use tidegate_model::name::{mix, symbol};
 use tidegate_sim::calibrate::scenario::ScenarioError;
 use tidegate_sim::calibrate::{DayNumber, History};

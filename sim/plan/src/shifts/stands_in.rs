@@ -3,8 +3,7 @@
 //! Read off the policy's own steps, so that an agent with more skills counts for one with fewer exactly where the router would use him so.
 
 use tidegate_core::policy::WholePolicy;
-use tidegate_sim::internal::{can_serve, queues};
-use tidegate_sim::scenario::{Demand, Group, Scenario};
+use tidegate_sim::scenario::{Demand, Group, Scenario, can_serve, queues};
 
 /// By group: those for which it can stand in.
 pub(super) fn stands_in(scenario: &Scenario, policy: &WholePolicy) -> Vec<Vec<usize>> {

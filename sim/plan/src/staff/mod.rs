@@ -24,6 +24,7 @@ mod search;
 mod solved;
 pub(crate) mod workload;
 
+pub use described::{Pooled, staff_described, staff_log};
 pub use input::{CONCURRENCY_MAX, Deferred, INTERVALS_MAX, Interval, Method, Options, SIMULATED_CONTACTS_MAX, StaffError};
 pub use result::{Requirement, Simulation, Staffed, StaffedInterval, Total, Totals, scheduled};
 pub use workload::shows_daily_variation;

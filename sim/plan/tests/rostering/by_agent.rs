@@ -2,14 +2,12 @@
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
-use tidegate_plan::internal::{
-    Assignment, OffQueue, PATTERN_COLUMNS, Pattern, Rostered, Rostering, Turn, counted_hours, evaluate, read_people, read_shifts,
-    solve_by_agent, violations, write_people, write_shifts,
-};
 use tidegate_plan::roster::{Availability, CONTRACT_COLUMNS, Contract};
 use tidegate_plan::shifts::Why;
 use tidegate_plan::solve::{Options, SolveError};
-use tidegate_plan::{Effort, PlanError, Planner, Stage, Standing};
+use tidegate_plan::write_shifts;
+use tidegate_plan::{Assignment, Effort, OffQueue, PATTERN_COLUMNS, Pattern, PlanError, Planner, Rostered, Rostering, Stage};
+use tidegate_plan::{Standing, Turn, counted_hours, evaluate, read_people, read_shifts, solve_by_agent, violations, write_people};
 use tidegate_sim::floor::Setup;
 use tidegate_sim::run::{Alone, Crew, Part};
 use tidegate_sim::scenario::{ShiftRule, ShrinkageCode, parse};

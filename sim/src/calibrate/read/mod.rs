@@ -14,7 +14,7 @@ mod moment;
 
 pub use self::csv::{ContactRows, Encoding, Mapping, MappingError, ROLES, read_csv_from};
 pub use bank::{from_rows, is_bank_header, read_bank, read_bank_from};
-pub use journal::{from_records, read_journal};
+pub use journal::{from_named_records, from_records, queue_by_number, read_journal};
 pub use moment::{Hour, Zone};
 
 use super::contact::{AgentId, Names, NamesError, Observed, Service};

@@ -5,7 +5,7 @@ use super::report::{Figures, Report};
 use crate::error::{Error, Language, Result};
 use crate::operation::File;
 use crate::time::{self, HOUR_MS, MINUTE_MS};
-use tidegate_exchange::internal::workbook::{self, Cell, Chart, Sheet};
+use tidegate_exchange::book::{Cell, Chart, Sheet};
 
 /// English and Chinese.
 type Label = [&'static str; 2];
@@ -80,5 +80,5 @@ pub(super) fn write(report: &Report, tolerance_ms: i64, language: Language) -> R
         Sheet { chart: Some(chart), ..sheet(["Days", "每日"], &head(["Day", "日期"]), days.collect()) },
         sheet(["Exceptions", "偏离记录"], &exception_head, exceptions),
     ];
-    Ok(File::xlsx(format!("adherence-{from}-{to}.xlsx"), workbook::write(&sheets).map_err(Error::internal)?))
+    Ok(File::xlsx(format!("adherence-{from}-{to}.xlsx"), tidegate_exchange::book::write(&sheets).map_err(Error::internal)?))
 }

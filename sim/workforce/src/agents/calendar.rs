@@ -12,7 +12,7 @@ use crate::schedule::{self, ActivityKind};
 use crate::time::{self, Day, local};
 use jiff::tz::TimeZone;
 use serde::Serialize;
-use tidegate_plan::internal::calendar_line;
+use tidegate_plan::exchange::calendar_line;
 use utoipa::ToSchema;
 
 const DAYS_BACK: i64 = 28;

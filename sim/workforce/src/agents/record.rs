@@ -6,7 +6,7 @@ use crate::error::{Error, Result, text};
 use crate::time::Day;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use tidegate_handler::internal::{Change, Stored, Versioned};
+use tidegate_handler::{Change, Stored, Versioned};
 use utoipa::ToSchema;
 
 /// One agent's requests that await an answer.

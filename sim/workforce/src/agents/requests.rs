@@ -9,7 +9,7 @@ use crate::operation::Request;
 use crate::schedule;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use tidegate_handler::internal::{Change, Versioned};
+use tidegate_handler::{Change, Versioned};
 use utoipa::ToSchema;
 
 const PAGE: usize = 50;

@@ -11,7 +11,7 @@ use crate::operation::Request;
 use crate::schedule::{self, ActivityKind, Breach, Schedule, Shift};
 use crate::time::{Day, HOUR_MS};
 use serde::{Deserialize, Serialize};
-use tidegate_handler::internal::Change;
+use tidegate_handler::Change;
 use utoipa::ToSchema;
 
 /// Longer than any week with the night shift at its end.

@@ -8,7 +8,7 @@ use crate::schedule::{self, Evaluation, Member, Schedule, Scope, Service, Shift}
 use crate::time::{Day, HOUR_MS, MINUTE_MS, local};
 use jiff::tz::TimeZone;
 use std::collections::BTreeMap;
-use tidegate_exchange::internal::workbook::{self, Cell, Chart, GridRow, Sheet};
+use tidegate_exchange::book::{Cell, Chart, GridRow, Sheet};
 
 pub(super) fn download(cx: &Context, request: &Request) -> Result<File> {
     let day: Day = request.required("week")?;
@@ -29,7 +29,7 @@ pub(super) fn download(cx: &Context, request: &Request) -> Result<File> {
     shifts.sort_by_key(|shift| shift.start_ms);
     let book = Book { cx, zone: week.time_zone(), week: &week, shifts };
     let sheets = [book.grid(), book.shifts(), book.breaks(), book.coverage(&evaluation), book.summary(&evaluation)?];
-    Ok(File::xlsx(format!("schedule-{day}.xlsx"), workbook::write(&sheets).map_err(Error::internal)?))
+    Ok(File::xlsx(format!("schedule-{day}.xlsx"), tidegate_exchange::book::write(&sheets).map_err(Error::internal)?))
 }
 
 struct Book<'a> {
@@ -94,7 +94,7 @@ impl Book<'_> {
         let is_listed = |member: &&Member| !member.is_gone || self.shifts.iter().any(|shift| shift.person == member.id);
         let people: Vec<GridRow> = self.week.people.iter().filter(is_listed).map(row).collect();
         let first = self.week.week;
-        workbook::grid(&self.cx.say(text!("Grid", "排班表")), first.0, first.plus(6).0, &people, self.cx.language)
+        tidegate_exchange::book::grid(&self.cx.say(text!("Grid", "排班表")), first.0, first.plus(6).0, &people, self.cx.language)
     }
 
     fn shifts(&self) -> Sheet {

@@ -13,7 +13,7 @@ use crate::schedule::{self, Schedule, Shift};
 use crate::time::{Day, HOUR_MS};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use tidegate_handler::internal::{Change, Stored};
+use tidegate_handler::{Change, Stored};
 use utoipa::ToSchema;
 
 const KEY: &str = "list";

@@ -1,6 +1,6 @@
 //! What a queue's day so far says about its rest: the level of its arrivals, and its handle time.
 
-use tidegate_sim::internal::Counted;
+use tidegate_sim::forecast::Counted;
 
 /// The forecast's handle time weighs as much as this many finished contacts.
 const HANDLED_PRIOR: f64 = 100.0;

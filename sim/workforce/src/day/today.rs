@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use tidegate_model::policy::{Queue, Step};
 use tidegate_sim::erlang::{self, Formula, Patience, ServiceLevelKind, Target};
-use tidegate_sim::internal::{Counted, Level};
+use tidegate_sim::forecast::{Counted, Level};
 use utoipa::ToSchema;
 
 /// Nothing is proposed for sooner than this, because agents must hear of it first.

@@ -13,7 +13,7 @@ use crate::time::{Day, zone};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use tidegate_exchange::history::Handled;
-use tidegate_handler::internal::Versioned;
+use tidegate_handler::Versioned;
 use tidegate_sim::forecast::accuracy::{Accuracy, Pair};
 use tidegate_sim::forecast::series::Series;
 use utoipa::ToSchema;

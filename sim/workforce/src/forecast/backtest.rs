@@ -10,10 +10,8 @@ use crate::operation::{Operation, Request, post};
 use crate::time::{Day, zone};
 use serde::{Deserialize, Serialize};
 use tidegate_exchange::Channel;
-use tidegate_plan::backtest::{BacktestError, Comparison, Options};
-use tidegate_plan::internal::rolling;
-use tidegate_sim::calibrate::History;
-use tidegate_sim::internal::only_classes;
+use tidegate_plan::backtest::{BacktestError, Comparison, Options, rolling};
+use tidegate_sim::calibrate::{History, only_classes};
 use tidegate_sim::run::Crew;
 use utoipa::ToSchema;
 

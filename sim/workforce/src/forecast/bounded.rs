@@ -8,9 +8,8 @@ use tidegate_exchange::intake::{self, Refusal};
 use tidegate_exchange::moment::Zone;
 use tidegate_exchange::row::{IntervalRow, Label};
 use tidegate_sim::calibrate::read::{self as log, Sink as _};
-use tidegate_sim::calibrate::{ClassId, DayNumber, Names, Observed};
+use tidegate_sim::calibrate::{ClassId, DayNumber, Latest, Names, Observed};
 use tidegate_sim::forecast::series::MAX_DAYS;
-use tidegate_sim::internal::Latest;
 
 const QUEUES_MAX: usize = 200;
 const QUEUE_NAME_BYTES_MAX: usize = 200;

@@ -17,7 +17,7 @@ use flate2::read::{GzEncoder, MultiGzDecoder};
 use serde::{Deserialize, Serialize};
 use std::io::Read as _;
 use std::sync::Arc;
-use tidegate_handler::internal::{Change, Stored, Versioned};
+use tidegate_handler::{Change, Stored, Versioned};
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::run::{Alone, Crew};
 use utoipa::ToSchema;

@@ -5,7 +5,7 @@ use super::shared::Volumes;
 use crate::error::{Error, Result, text};
 use crate::time::{Day, local, zone};
 use serde::{Deserialize, Serialize};
-use tidegate_plan::internal::Work;
+use tidegate_plan::Work;
 use utoipa::ToSchema;
 
 /// Expected contacts in consecutive intervals.

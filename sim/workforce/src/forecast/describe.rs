@@ -7,8 +7,8 @@ use crate::context::Context;
 use crate::error::{Error, Result, text};
 use serde::{Deserialize, Serialize};
 use tidegate_exchange::Channel;
-use tidegate_plan::internal::{DEADLINE_MIN_S, Work};
 use tidegate_plan::staff::CONCURRENCY_MAX;
+use tidegate_plan::{DEADLINE_MIN_S, Work};
 use utoipa::ToSchema;
 
 const QUEUES_MAX: usize = 200;

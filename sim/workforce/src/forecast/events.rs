@@ -8,7 +8,7 @@ use crate::time::Day;
 use serde::{Deserialize, Serialize};
 use std::io::Cursor;
 use tidegate_exchange::table::{Options, Source};
-use tidegate_handler::internal::Stored;
+use tidegate_handler::Stored;
 use tidegate_model::spreadsheet::guarded;
 use tidegate_sim::forecast::core::Events;
 use tidegate_sim::forecast::holidays::Calendar;

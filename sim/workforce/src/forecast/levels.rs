@@ -8,9 +8,10 @@ use crate::operation::{Operation, Request, post};
 use crate::time::{Day, zone};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use tidegate_core::internal::LevelledAgent;
+use tidegate_core::policy::LevelledAgent;
 use tidegate_plan::backtest::BacktestError;
-use tidegate_plan::internal::levels::{self, AiContact, Levels, Options, Proposal};
+use tidegate_plan::levels;
+use tidegate_plan::levels::{AiContact, Levels, Options, Proposal};
 use utoipa::ToSchema;
 
 /// The weeks of history that are read.

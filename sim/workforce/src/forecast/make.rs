@@ -13,7 +13,7 @@ use crate::operation::{Operation, Request, post};
 use crate::time::Day;
 use serde::Deserialize;
 use std::collections::BTreeSet;
-use tidegate_handler::internal::Versioned;
+use tidegate_handler::Versioned;
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::forecast::ahead::{Ahead, Question};
 use tidegate_sim::forecast::aht::AhtModel;

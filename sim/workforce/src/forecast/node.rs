@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_exchange::Channel;
-use tidegate_plan::internal::FITTED_DAYS;
+use tidegate_plan::FITTED_DAYS;
 use tidegate_sim::calibrate::read::Sink;
 use tidegate_sim::calibrate::{At, Ended, History, Observed, Service, Standing};
 use tidegate_sim::run::Crew;

@@ -10,7 +10,7 @@ use crate::context::Context;
 use crate::error::{Error, Result, text};
 use crate::jobs::Progress;
 use std::collections::BTreeMap;
-use tidegate_handler::internal::Versioned;
+use tidegate_handler::Versioned;
 use tidegate_sim::calibrate::{At, DayNumber};
 use tidegate_sim::forecast::accuracy::poisson_quantile;
 use tidegate_sim::run::Crew;

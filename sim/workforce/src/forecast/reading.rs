@@ -12,14 +12,13 @@ use std::str::FromStr;
 use std::sync::Arc;
 use tidegate_exchange::dialect::Dialect;
 use tidegate_exchange::intake::{self, ReadError};
-use tidegate_exchange::internal::{Column, columns, preview};
 use tidegate_exchange::moment::Hour;
 use tidegate_exchange::problem::{Fault, Problem};
-use tidegate_exchange::table::{Options, Source, Understood};
+use tidegate_exchange::table::{Column, Options, Source, Understood, columns, preview};
 use tidegate_exchange::{Channel, ContactHistory, Kind, calls, intervals, remedies};
+use tidegate_sim::calibrate::Latest;
 use tidegate_sim::calibrate::read::{self as log, Limits, Mapping};
 use tidegate_sim::calibrate::{self, DayNumber};
-use tidegate_sim::internal::Latest;
 use utoipa::ToSchema;
 
 const FAULTS_LISTED: usize = 10;

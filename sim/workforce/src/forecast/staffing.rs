@@ -20,8 +20,7 @@ use tidegate_exchange::intake::Reading;
 use tidegate_exchange::row::IntervalRow;
 use tidegate_exchange::table::{Options, Source};
 use tidegate_exchange::{Channel, intervals};
-use tidegate_plan::internal::staff_described;
-use tidegate_plan::staff::{Method, StaffError, Staffed, StaffedInterval, Total};
+use tidegate_plan::staff::{Method, StaffError, Staffed, StaffedInterval, Total, staff_described};
 use utoipa::ToSchema;
 
 const REPLICATIONS_MIN: u32 = 12;

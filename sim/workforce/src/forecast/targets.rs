@@ -7,7 +7,7 @@ use crate::error::{Error, Result, text};
 use crate::operation::{Operation, Request, get, put};
 use crate::shrinkage;
 use serde::{Deserialize, Serialize};
-use tidegate_handler::internal::Stored;
+use tidegate_handler::Stored;
 use tidegate_plan::staff::{CONCURRENCY_MAX, Options};
 use utoipa::ToSchema;
 

@@ -11,7 +11,7 @@ use crate::operation::{File, NoContent, Operation, Request, delete, get, post};
 use crate::time::Day;
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
-use tidegate_handler::internal::{Change, Stored, Versioned};
+use tidegate_handler::{Change, Stored, Versioned};
 use utoipa::ToSchema;
 
 pub(super) const NAME_CHARS_MAX: usize = 80;

@@ -14,7 +14,7 @@ use crate::operation::{File, Operation, Request, get};
 use crate::time::Day;
 use serde::Serialize;
 use std::ops::Range;
-use tidegate_exchange::internal::workbook::{self, Cell, Chart, Sheet};
+use tidegate_exchange::book::{Cell, Chart, Sheet};
 use utoipa::ToSchema;
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -204,5 +204,5 @@ fn book(cx: &Context, request: &Request) -> Result<File> {
     }
     let head = head([text!("Queue", "技能组"), text!("Start", "开始时间")]);
     let intervals = Sheet { name: cx.say(text!("By interval", "按时段")), head, rows, ..Sheet::default() };
-    Ok(File::xlsx("forecast.xlsx", workbook::write(&[days, intervals]).map_err(Error::internal)?))
+    Ok(File::xlsx("forecast.xlsx", tidegate_exchange::book::write(&[days, intervals]).map_err(Error::internal)?))
 }

@@ -8,7 +8,7 @@ use super::types::Schedule;
 use crate::centre::PersonId;
 use crate::context::Context;
 use crate::error::Result;
-use tidegate_handler::internal::{Change, Stored};
+use tidegate_handler::{Change, Stored};
 
 /// The changes that do so. `alias` replaces the name.
 pub(crate) fn erasure(cx: &Context, person: &PersonId, alias: &str) -> Result<Vec<Change>> {

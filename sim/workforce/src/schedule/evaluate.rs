@@ -5,7 +5,7 @@ use super::types::Schedule;
 use crate::error::{Error, Result, text};
 use crate::time::Day;
 use serde::{Deserialize, Serialize};
-use tidegate_plan::{Planner, internal};
+use tidegate_plan::Planner;
 use tidegate_sim::calibrate::stats::mean_and_variance;
 use tidegate_sim::floor::Replication;
 use tidegate_sim::output::student::t_quantile;
@@ -78,7 +78,7 @@ pub(crate) fn evaluate(schedule: &Schedule, scope: &Scope, crew: &dyn Crew) -> R
     let mut model = Model::new(schedule, scope)?;
     let policy = model.for_simulation()?;
     let planner = Planner::new(&model.scenario, &policy, crew);
-    let scored = internal::evaluate(&planner, &model.assignments(&schedule.worked()));
+    let scored = tidegate_plan::evaluate(&planner, &model.assignments(&schedule.worked()));
     if crew.stopped() {
         return Err(Error::cancelled());
     }

@@ -10,9 +10,9 @@ use crate::error::{Error, Result, text};
 use crate::operation::File;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use tidegate_handler::internal::{Change, Stored};
-use tidegate_plan::internal::{Rostering, rostering_flags, write_people, write_shifts};
+use tidegate_handler::{Change, Stored};
 use tidegate_plan::solve::Options;
+use tidegate_plan::{Rostering, rostering_flags, write_people, write_shifts};
 
 const SCENARIO: &str = "scenario.toml";
 const PEOPLE: &str = "people.csv";

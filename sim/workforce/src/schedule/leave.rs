@@ -8,7 +8,7 @@ use crate::error::{Error, Result, text};
 use crate::time::{HOUR_MS, MINUTE_MS};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
-use tidegate_handler::internal::{Change, Stored};
+use tidegate_handler::{Change, Stored};
 
 /// There is one record.
 const KEY: &str = "approved";

@@ -6,7 +6,7 @@ use crate::context::Context;
 use crate::error::{Error, Result, text};
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_exchange::Channel;
-use tidegate_plan::internal::Work;
+use tidegate_plan::Work;
 
 const UNITS_MAX: u16 = 64;
 

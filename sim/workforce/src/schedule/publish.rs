@@ -8,7 +8,7 @@ use crate::context::Context;
 use crate::error::{Error, Result, text};
 use crate::time::Day;
 use std::collections::{BTreeMap, BTreeSet};
-use tidegate_handler::internal::Change;
+use tidegate_handler::Change;
 
 /// The days on which a person's shifts differ.
 pub(super) fn changed_days(schedule: &Schedule, others: &[Shift]) -> BTreeSet<(PersonId, Day)> {

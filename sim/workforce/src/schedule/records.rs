@@ -11,7 +11,7 @@ use crate::time::{Day, HOUR_MS};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
-use tidegate_handler::internal::{Change, Stored};
+use tidegate_handler::{Change, Stored};
 
 const WEEKS_MAX: usize = 160;
 /// A week and a clock change.
@@ -105,7 +105,7 @@ pub(crate) fn published_between(cx: &Context, from_ms: i64, until_ms: i64) -> Re
 ///
 /// # Errors
 /// The store cannot be read.
-pub fn scheduled_pauses(cx: &Context) -> Result<Option<tidegate_sim::internal::Pauses>> {
+pub fn scheduled_pauses(cx: &Context) -> Result<Option<tidegate_sim::scenario::Pauses>> {
     for week in near(cx, cx.now_ms, cx.now_ms + 1)? {
         let is_now = |schedule: &Schedule| (schedule.start_ms()..schedule.end_ms()).contains(&cx.now_ms);
         if let Some(schedule) = stored_published(cx, week)?.filter(is_now) {

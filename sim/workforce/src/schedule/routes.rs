@@ -18,7 +18,7 @@ use crate::operation::{Access, File, NoContent, Operation, Request, delete, get,
 use crate::time::Day;
 use crate::{forecast, shrinkage};
 use serde::{Deserialize, Serialize};
-use tidegate_handler::internal::Change;
+use tidegate_handler::Change;
 use utoipa::ToSchema;
 
 const VERSION: &str = "`published` for the version that agents see. Default: the draft, if there is one and the caller may plan.";

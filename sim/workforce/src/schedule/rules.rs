@@ -9,7 +9,7 @@ use crate::error::{Error, ErrorKind, Result, Text, text};
 use crate::time::{Day, MINUTE_MS};
 use serde::Serialize;
 use std::collections::BTreeMap;
-use tidegate_plan::internal::{Broken, violations};
+use tidegate_plan::{Broken, violations};
 use utoipa::ToSchema;
 
 const SHIFTS_MAX: usize = 8_000;

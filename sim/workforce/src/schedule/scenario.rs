@@ -12,14 +12,11 @@ use crate::time::{Day, HOUR_MS, MINUTE_MS, local};
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_core::policy::WholePolicy;
 use tidegate_model::limits::NAME_BYTES_MAX;
-use tidegate_plan::internal::{Assignment, OffQueue, Pattern, Rostering, Turn};
 use tidegate_plan::roster::{Availability, Contract};
 use tidegate_plan::solve::Options;
-use tidegate_sim::internal::may_get;
-use tidegate_sim::scenario::{
-    AtEnd, BreakRule, Demand, Group, Moment, PeakPeriod, People, Plan, SPAN_MAX_S, Scenario, ShiftRule, Shrinkage, ShrinkageCode,
-    Span, Spread, Staffing, Target,
-};
+use tidegate_plan::{Assignment, OffQueue, Pattern, Rostering, Turn};
+use tidegate_sim::scenario::{AtEnd, BreakRule, Demand, Group, Moment, PeakPeriod, People, Plan, SPAN_MAX_S, Scenario, ShiftRule};
+use tidegate_sim::scenario::{Shrinkage, ShrinkageCode, Span, Spread, Staffing, Target, may_get};
 
 /// Leave for this much of a day makes it a day of leave.
 const LEAVE_DAY_MS: i64 = 12 * HOUR_MS;

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::ops::RangeInclusive;
-use tidegate_handler::internal::Stored;
+use tidegate_handler::Stored;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_sim::scenario::{BREAKS_MAX, KINDS_MAX};
 use utoipa::ToSchema;

@@ -14,9 +14,8 @@ use crate::jobs::Progress;
 use crate::shrinkage;
 use crate::time::{Day, MINUTE_MS};
 use std::collections::{BTreeMap, BTreeSet};
-use tidegate_handler::internal::Change;
-use tidegate_plan::internal::{Assignment, ROSTERING_ROUNDS_MAX, Rostered, Rostering, solve_by_agent};
-use tidegate_plan::{Planner, Stage};
+use tidegate_handler::Change;
+use tidegate_plan::{Assignment, Planner, ROSTERING_ROUNDS_MAX, Rostered, Rostering, Stage, solve_by_agent};
 
 const PEOPLE_MAX: usize = 1_000;
 

@@ -4,10 +4,9 @@ use super::scenario::{span, span_ms};
 use super::types::{Route, Schedule};
 use crate::forecast::QueueDemand;
 use std::ops::Range;
-use tidegate_plan::internal::AgentModel;
+use tidegate_plan::AgentModel;
 use tidegate_sim::forecast::ahead::busyness;
-use tidegate_sim::internal::Pauses;
-use tidegate_sim::scenario::{Arrivals, Channel, Demand, Profile, Spread};
+use tidegate_sim::scenario::{Arrivals, Channel, Demand, Pauses, Profile, Spread};
 
 /// Without a patience, customers leave so long after the threshold: live ones, and those who can wait. Somebody who waited for ever
 /// would be in no service level, and somebody who waited from closing to opening would swamp the mean wait.

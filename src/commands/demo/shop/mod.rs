@@ -98,9 +98,9 @@ async fn open(dir: &Path, seed: u64, lang: Lang) -> anyhow::Result<()> {
     play.go_live();
     let (tap, outputs) = Tap::new();
     let builder = Server::builder().config_file(file).checked(checked).admin_token("demo", Role::Admin, &admin);
-    let server = tidegate_server::internal::with_tap(builder, Arc::new(tap)).start().await?;
+    let server = builder.with_tap(Arc::new(tap)).start().await?;
     let (node, base) = (server.cells.first().clone(), server.base());
-    tidegate_router::internal::recall_statistics(node.live().tallies(), TENANT, &last_hour);
+    node.live().tallies().recall(TENANT, &last_hour);
     drop(last_hour);
     tracing::info!("signing the team lead in");
 

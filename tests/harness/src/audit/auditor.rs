@@ -4,10 +4,9 @@
 //! It keeps its own books of the population's floor and reads no state of the machine. Hand it every output in order.
 
 use std::collections::{BTreeMap, BTreeSet};
-use tidegate_model::internal::since;
 use tidegate_model::output::{Item, Life, Output, Parked, SeatNotice};
 use tidegate_model::record::Face;
-use tidegate_model::{AccountId, ContactId, ConversationId, SeatId, Timestamp};
+use tidegate_model::{AccountId, ContactId, ConversationId, SeatId, Timestamp, since};
 
 /// Units of each of the population's seats.
 pub const UNITS: u32 = 6;

@@ -8,13 +8,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use tidegate_core::{SEM_VERSION, payload};
-use tidegate_model::codec;
 use tidegate_model::input::{Admin, ContactRequest, EffectResult, InboundAct, Input, SeatAct, TransferTo};
-use tidegate_model::internal::since;
 use tidegate_model::output::{Effect, Item, Life, Output, Progress, Rescind, SeatNotice};
 use tidegate_model::provider::Undelivered;
 use tidegate_model::record::Face;
 use tidegate_model::{AccountId, ClassName, ContactId, ConversationId, EffectId, Millis, OfferId, QueueName, SeatId, Timestamp};
+use tidegate_model::{codec, since};
 
 /// Both classes age alike, so both stand in the same lanes; gold ones have a head start.
 pub const ONE_STEP: &str = "name = \"one step\"\ndefault_queue = \"sales\"\ndefault_class = \"regular\"\n\

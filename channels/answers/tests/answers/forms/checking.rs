@@ -1,7 +1,7 @@
 //! The check of a form's file finds planted mistakes, each at its line.
 
 use super::{RETURN, TRIAGE, form};
-use tidegate_answers::internal::form::Form;
+use tidegate_answers::form::Form;
 
 const SMALL: &str = "title = 'T'
 [[question]]

@@ -4,7 +4,7 @@ mod checking;
 mod reading;
 mod running;
 
-use tidegate_answers::internal::form::{Context, Event, Form, Outcome, State, Step};
+use tidegate_answers::form::{Context, Event, Form, Outcome, State, Step};
 
 const TRIAGE: &str = include_str!("../../../../../examples/forms/triage.toml");
 const RETURN: &str = include_str!("../../../../../examples/forms/return.toml");

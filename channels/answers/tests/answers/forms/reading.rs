@@ -3,7 +3,7 @@
 use super::{CHAT, RETURN, TRIAGE, form, talk};
 use proptest::prelude::*;
 use std::sync::LazyLock;
-use tidegate_answers::internal::form::{Form, Step, read_choice};
+use tidegate_answers::form::{Form, Step, read_choice};
 
 const UNREAD: &str = "unread";
 

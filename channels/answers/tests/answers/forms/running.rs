@@ -3,7 +3,7 @@
 use super::{CHAT, RETURN, TRIAGE, asked, form, outcome, talk};
 use serde_json::json;
 use std::sync::Arc;
-use tidegate_answers::internal::form::{Context, Ending, Event, Form, Forms, Outcome, State, Step};
+use tidegate_answers::form::{Context, Ending, Event, Form, Forms, Outcome, State, Step};
 use tidegate_model::QueueName;
 
 fn route(outcome: &Outcome) -> (Ending, &str, &str) {

@@ -9,8 +9,7 @@ use crate::sip;
 use std::sync::Arc;
 use std::time::Duration;
 use tidegate_media::{Event, LegId, Link, Room};
-use tidegate_model::SeatId;
-use tidegate_model::internal::CallDirection;
+use tidegate_model::{CallDirection, SeatId};
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 use tokio::time::{Instant, interval, timeout};
 

@@ -13,10 +13,11 @@ use axum::extract::{Path, RawQuery, State};
 use axum::http::HeaderMap;
 use tidegate_history::Search;
 use tidegate_http::Problem;
+use tidegate_identity::{EMAIL_BYTES_MAX, Identity};
 use tidegate_model::port::AgentGrant;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_node::node::IfActive;
-use tidegate_people::internal::{Customer, EMAIL_BYTES_MAX, Error, Identity, actor};
+use tidegate_people::{Customer, Error, actor};
 
 /// Contacts on a desk's page.
 pub(super) const DESK_PAGE: u64 = 20;

@@ -23,11 +23,11 @@ use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use serde_json::Value;
 use std::collections::BTreeMap;
-use tidegate_history::internal::PartQuery;
+use tidegate_history::PartQuery;
 use tidegate_http::Problem;
+use tidegate_identity::{Country, EMAIL_BYTES_MAX, Identity};
 use tidegate_model::TenantId;
-use tidegate_people::internal::{Country, Customer, Details, Directory, EMAIL_BYTES_MAX, Error, Identity};
-use tidegate_people::internal::{Listing, Record, RecordState};
+use tidegate_people::{Customer, Details, Directory, Error, Listing, Record, RecordState};
 use utoipa::ToSchema;
 
 /// The largest whole number that JSON holds exactly.

@@ -6,7 +6,7 @@ use crate::http::conversations::CUSTOMER_BYTES_MAX;
 use crate::http::history::search::HistoryPage;
 use crate::http::op::{Declare, Op, delete, get, patch, post, put};
 use crate::http::{conditions, shape};
-use tidegate_people::internal::EMAIL_BYTES_MAX;
+use tidegate_identity::EMAIL_BYTES_MAX;
 use tidegate_store::auth::Permission;
 use utoipa::openapi::{RefOr, Schema};
 

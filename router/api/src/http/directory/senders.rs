@@ -4,16 +4,16 @@ use super::{CustomerRecord, CustomerView, view};
 use crate::http::errors::to_problem;
 use crate::http::{Api, summaries};
 use serde::Serialize;
-use tidegate_history::internal::{PartQuery, first_address};
-use tidegate_history::{Contact, Search};
+use tidegate_history::{Contact, PartQuery, Search, first_address};
 use tidegate_http::Problem;
+use tidegate_identity::Identity;
 use tidegate_model::annotation::Annotation;
 use tidegate_model::call::party;
 use tidegate_model::output::Item;
 use tidegate_model::port::{PortError, TranscriptItem};
 use tidegate_model::{ConversationId, CustomerId, TenantId};
-use tidegate_node::internal::own_id_in;
-use tidegate_people::internal::{Customer, Identity};
+use tidegate_node::node::own_id_in;
+use tidegate_people::Customer;
 
 /// A conversation names its customer near its start.
 const FIRST_ITEMS: usize = 32;

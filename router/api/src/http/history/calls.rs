@@ -13,10 +13,9 @@ use axum::response::{IntoResponse, Response};
 use jiff::tz::TimeZone;
 use serde::Serialize;
 use serde_json::Value;
-use tidegate_history::internal::{CallKey, CallSearch, PastCall, list_calls};
+use tidegate_history::{CallKey, CallSearch, PastCall, list_calls};
 use tidegate_http::Problem;
-use tidegate_model::internal::CallDirection;
-use tidegate_model::{AccountId, ConversationId, Millis, TenantId, Timestamp};
+use tidegate_model::{AccountId, CallDirection, ConversationId, Millis, TenantId, Timestamp};
 use tidegate_store::auth::Permission;
 use utoipa::ToSchema;
 

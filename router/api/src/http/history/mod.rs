@@ -45,7 +45,6 @@ pub(super) fn operations() -> Vec<Op> {
 
 impl Api {
     /// Serves reports and search from this history. Only the first call counts.
-    #[doc(hidden)]
     pub fn attach_history(&self, history: History) {
         self.inner.history.get_or_init(|| Attached {
             history,
@@ -109,9 +108,7 @@ struct Context {
 impl Context {
     async fn read(api: &Api, tenant: TenantId) -> Result<Self, Problem> {
         let (is_current, mut labels) = api
-            .read_history(tenant, move |history| {
-                Ok((tidegate_history::internal::catch_up_if_near(history), history.labels(tenant)?))
-            })
+            .read_history(tenant, move |history| Ok((tidegate_history::catch_up_if_near(history), history.labels(tenant)?)))
             .await?;
         let (mut names, desk) = (Names::read(api, tenant).await?, api.node(tenant).desk(tenant).await.unwrap_or_default());
         names.extend(std::mem::take(&mut labels.symbols));

@@ -12,15 +12,14 @@ use axum::Json;
 use axum::extract::Path;
 use serde::Serialize;
 use std::collections::BTreeMap;
-use tidegate_history::internal::ALL_OUTCOMES;
-use tidegate_history::internal::{Counted, index_for_search, narrow_search};
-use tidegate_history::{Found, Search, Segment};
+use tidegate_history::{ALL_OUTCOMES, Counted, Found, Search, Segment, index_for_search, narrow_search};
 use tidegate_http::Problem;
+use tidegate_identity::Identity;
 use tidegate_model::port::TranscriptItem;
 use tidegate_model::record::{Direction, Exit};
 use tidegate_model::{CustomerId, TenantId, Timestamp};
 use tidegate_node::node::TaskData;
-use tidegate_people::internal::{Identity, Sources};
+use tidegate_people::Sources;
 use tidegate_store::auth::Permission;
 use utoipa::ToSchema;
 
@@ -386,7 +385,7 @@ async fn page(
             found.iter().map(|found| ((found.contact.conversation, found.contact.customer), is_readable(found))).collect();
         let row = |found: Found| {
             let items = with_items.then(|| transcript_rows(Some(history), tenant, found.items.iter(), &context.names));
-            let sender = with_summaries.then(|| tidegate_history::internal::first_sender(history, tenant, &found.items)).flatten();
+            let sender = with_summaries.then(|| tidegate_history::first_sender(history, tenant, &found.items)).flatten();
             let Summary { customer_name, preview, .. } =
                 if with_summaries { Summary::of(&found.items, sender.as_deref()) } else { Summary::default() };
             let sender = sender.filter(|_| extras == Extras::ForDesk);
@@ -469,7 +468,7 @@ fn row(Found { contact, segments, snippet, data, .. }: Found, context: &Context,
         customer_name: None,
         preview: None,
         items: None,
-        external_id: data.as_ref().filter(|_| with_attributes).and_then(tidegate_node::internal::own_id_in),
+        external_id: data.as_ref().filter(|_| with_attributes).and_then(tidegate_node::node::own_id_in),
         reference,
         attributes,
         attributes_missing,

@@ -6,7 +6,7 @@ use rust_xlsxwriter::{Format, Workbook, XlsxError};
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 use tidegate_http::Problem;
-use tidegate_model::internal::spreadsheet::guarded_text;
+use tidegate_model::spreadsheet::guarded_text;
 
 pub(super) const XLSX: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
 /// Columns that one object is spread over; the JSON has all.

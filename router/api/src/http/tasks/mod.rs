@@ -28,8 +28,7 @@ use tidegate_model::output::{LimitKind, Outcome, Refusal};
 use tidegate_model::port::{Ingress as _, PortError, SeatPort as _};
 use tidegate_model::task::{PREFERRED_AGENTS_MAX, PREFERRED_SCORE_MAX, PreferredAgents, Task, TaskAction};
 use tidegate_model::{AccountId, ContactId, ConversationId, CustomerId, Millis, ReasonName, SeatId, TagName, TenantId};
-use tidegate_node::internal::{WithOwnId, body_with_own_id};
-use tidegate_node::node::TaskData;
+use tidegate_node::node::{TaskData, WithOwnId, body_with_own_id};
 use times::Times;
 use utoipa::ToSchema;
 

@@ -11,12 +11,12 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 use tidegate_core::Tenant;
 use tidegate_core::tenant::ContactState;
-use tidegate_feature::internal::kinds;
-use tidegate_history::internal::OpeningHours;
+use tidegate_feature::kinds;
+use tidegate_history::OpeningHours;
 use tidegate_http::Problem;
 use tidegate_model::output::Presence;
 use tidegate_model::{Millis, SeatId, TenantId, Timestamp};
-use tidegate_people::internal::{Language, NewWork, User};
+use tidegate_people::{Language, NewWork, User};
 use tidegate_store::documents::Document;
 
 const CHECK_EVERY: Duration = Duration::from_secs(5);

@@ -2,8 +2,7 @@
 
 use std::collections::HashMap;
 use tidegate_core::Tenant;
-use tidegate_core::internal::free_units;
-use tidegate_core::tenant::SeatView;
+use tidegate_core::tenant::{SeatView, free_units};
 use tidegate_model::output::Presence;
 use tidegate_model::{QueueName, SkillName};
 

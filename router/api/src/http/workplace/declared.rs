@@ -14,7 +14,7 @@ use std::fmt;
 use tidegate_http::Problem;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::{SeatId, TenantId};
-use tidegate_people::internal::{AgentKey, SignInRules, customers_and_blocks, replace_role_map};
+use tidegate_people::{AgentKey, SignInRules, customers_and_blocks};
 
 /// Something of a tenant that is stored beside the log, and that both the file and the API can write.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -179,7 +179,7 @@ pub fn follow_secrets(
     users_key: fn(&[u8]) -> [u8; 32],
 ) {
     if let Some(sign_in) = api.security().and_then(|security| security.oidc.as_ref()) {
-        tidegate_people::internal::sign_states_with(&sign_in.provider, secrets.clone());
+        sign_in.provider.follow_secrets(secrets.clone());
     }
     api.people().attach_signing_keys(Box::new(move || secrets().iter().map(|secret| users_key(secret)).collect()));
 }
@@ -188,6 +188,6 @@ pub fn follow_secrets(
 pub fn replace_sign_in(api: &Api, rules: SignInRules, map: Option<Vec<RoleOf>>) {
     api.people().replace_sign_in_rules(rules);
     if let Some((sign_in, map)) = api.security().and_then(|security| security.oidc.as_ref()).zip(map) {
-        replace_role_map(&sign_in.provider, map);
+        sign_in.provider.replace_map(map);
     }
 }

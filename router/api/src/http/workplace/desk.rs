@@ -27,7 +27,7 @@ use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::output::{Outcome, Presence};
 use tidegate_model::port::{AgentGrant, Ingress, PortError, SeatPort};
 use tidegate_model::{AccountId, ConversationId, CustomerId, EventId, SeatId, TenantId};
-use tidegate_people::internal::actor;
+use tidegate_people::actor;
 use utoipa::ToSchema;
 
 const AGENTS_MAX: usize = 200;

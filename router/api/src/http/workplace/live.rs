@@ -158,7 +158,7 @@ async fn people_for(api: &Api, tenant: TenantId, queue: Option<QueueName>) -> Re
     let found = api.node(tenant).query(tenant, move |machine| {
         let enabled = machine.seats().into_iter().filter(|view| !machine.seat_access(view.seat).disabled);
         let name = |view: &SeatView| machine.agent_name(view.seat).unwrap_or_default().to_owned();
-        let free = |view: &SeatView| tidegate_core::internal::free_units(machine, view.seat, queue.unwrap_or(QueueName::NONE));
+        let free = |view: &SeatView| tidegate_core::tenant::free_units(machine, view.seat, queue.unwrap_or(QueueName::NONE));
         enabled.map(|view| Person { name: name(&view), is_ai: machine.is_ai(view.seat), free: free(&view), view }).collect()
     });
     found.await.map_err(port)
@@ -177,10 +177,10 @@ pub(super) async fn queues(api: &Api, tenant: TenantId) -> Result<Vec<Value>, Pr
     let question =
         node.query(tenant, |machine| (machine.queues(), machine.supply(), machine.ledger(), capacity::staffing(machine)));
     let (mut views, supply, ledger, staffing) = question.await.map_err(port)?;
-    tidegate_node::internal::add_set_aside(node.live(), tenant, &ledger, &mut views);
+    node.live().add_set_aside(tenant, &ledger, &mut views);
     let offered: BTreeMap<QueueName, u32> = supply.into_iter().map(|(queue, offered, _)| (queue, offered)).collect();
     let (names, oldest, now) = (Names::read(api, tenant).await?, node.live().oldest(tenant), node.cell().log_time());
-    let (entered, mut rows) = (tidegate_node::internal::earliest_entries(node.live(), tenant), Vec::new());
+    let (entered, mut rows) = (node.live().earliest_entries(tenant), Vec::new());
     for view in &views {
         let mut row = wall::row(tenant, &names.text(view.queue.0).unwrap_or_default(), view, [&oldest, &entered], now);
         let who = staffing.get(&view.queue).copied().unwrap_or_default();
@@ -269,7 +269,7 @@ async fn live(Path(tenant): Path<String>, asked: Asked) -> Result<Json<LiveView>
     };
     let agents = people.iter().skip(start).take(limit).map(agent).collect();
     let next_cursor = Some(start.saturating_add(limit)).filter(|end| *end < people.len()).map(|end| end.to_string());
-    let (open, pending) = (node.live().by_account(tenant), tidegate_node::internal::pending_by_account(node.live(), tenant));
+    let (open, pending) = (node.live().by_account(tenant), node.live().pending_by_account(tenant));
     let channel = |ChannelRow { account, name, kind, .. }| {
         let [waiting, in_service, other] = open.get(&AccountId(account)).copied().unwrap_or_default();
         let pending = pending.get(&AccountId(account)).copied().unwrap_or_default();

@@ -20,7 +20,7 @@ use axum::extract::Path;
 use axum::http::HeaderMap;
 use serde::{Deserialize, Serialize};
 use std::hash::{DefaultHasher, Hash, Hasher};
-use tidegate_feature::internal::kinds;
+use tidegate_feature::kinds;
 use tidegate_http::Problem;
 use tidegate_model::output::Item;
 use tidegate_model::port::{PortError, TranscriptItem};

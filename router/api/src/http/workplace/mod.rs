@@ -4,13 +4,13 @@
 //! A server gives the API a [`Workplace`]; without one the routes that need it answer 404. This file has what they share.
 
 pub(super) mod absent_agents;
-pub(crate) mod ai_replay;
+pub mod ai_replay;
 pub(super) mod capacity;
-pub(crate) mod declared;
+pub mod declared;
 mod desk;
 mod files;
-pub(crate) mod forms;
-pub(crate) mod knowledge;
+pub mod forms;
+pub mod knowledge;
 mod library;
 mod live;
 mod mentions;
@@ -18,10 +18,10 @@ mod passwords;
 mod policy_edit;
 mod policy_parts;
 mod queues;
-pub(crate) mod resources;
+pub mod resources;
 mod sessions;
 mod tenants;
-pub(crate) mod training;
+pub mod training;
 mod unanswered;
 mod users;
 mod versions;
@@ -36,14 +36,13 @@ use std::sync::Arc;
 use tidegate_http::Problem;
 use tidegate_model::port::{AgentGrant, Authenticator, Blobs, PortError};
 use tidegate_model::{AccountId, SeatId, TenantId};
-use tidegate_people::internal::{Error, SignInRules};
+use tidegate_people::{Error, SignInRules};
 use tidegate_store::documents::Documents;
 
 /// Largest body of most of these routes, in bytes.
 const BODY_BYTES_MAX: usize = 32 * 1_024;
 
 /// What the routes of the desk and the console stand on.
-#[doc(hidden)]
 pub struct Workplace {
     /// Users, canned replies and the like.
     pub documents: Arc<Documents>,
@@ -60,7 +59,6 @@ pub struct Workplace {
 }
 
 /// A channel account of the configuration file or of the API.
-#[doc(hidden)]
 pub struct ConfiguredAccount {
     /// Its tenant.
     pub tenant: TenantId,
@@ -102,19 +100,18 @@ fn port(error: PortError) -> Problem {
 
 impl Api {
     /// Serves the routes of the desk and the console. Only the first call counts.
-    #[doc(hidden)]
     pub fn attach_workplace(&self, parts: Workplace) {
         self.people().attach_documents(Arc::clone(&parts.documents), parts.sign_in, parts.totp_key);
         let documents = Arc::clone(&parts.documents);
-        tidegate_node::internal::watch_with_lists(self.cells(), move |tenant, seat| mentions::version(&documents, tenant, seat));
+        tidegate_node::node::watch_with_lists(self.cells(), move |tenant, seat| mentions::version(&documents, tenant, seat));
         let api = Arc::downgrade(&self.inner);
-        tidegate_node::internal::separate_holders_with(self.cells(), move |tenant, customer| {
+        tidegate_node::node::separate_holders_with(self.cells(), move |tenant, customer| {
             let api = api.upgrade();
             Box::pin(async move {
                 let api = api.ok_or(PortError::Closed)?;
                 match async { api.people.directory(tenant)?.holder_changes(customer).await }.await {
                     Ok(changes) => Ok(changes.into_iter().map(tidegate_model::Timestamp).collect()),
-                    Err(tidegate_people::internal::Error::NoKeys) => Ok(Vec::new()),
+                    Err(tidegate_people::Error::NoKeys) => Ok(Vec::new()),
                     Err(error) => {
                         tracing::warn!(%tenant, %error, "a caller's record cannot be read, so their other calls are not shown");
                         Err(PortError::Busy { retry_after: tidegate_model::Millis(1_000) })
@@ -126,13 +123,11 @@ impl Api {
     }
 
     /// A code with which somebody becomes the first administrator; none if there is one.
-    #[doc(hidden)]
     pub fn invite_first_administrator(&self) -> Option<String> {
         self.people().invite_first_administrator()
     }
 
     /// The configuration's logins from now on, each with its tenant, its seat and that seat's count of removals.
-    #[doc(hidden)]
     pub fn replace_configured_logins(&self, logins: Vec<(String, TenantId, SeatId, u32)>) {
         self.people().replace_configured_logins(&logins);
         if let Some(sign_in) = self.security().and_then(|security| security.oidc.as_ref()) {

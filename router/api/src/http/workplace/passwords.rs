@@ -16,10 +16,10 @@ use serde::Serialize;
 use std::net::{IpAddr, SocketAddr};
 use std::ops::RangeInclusive;
 use tidegate_http::Problem;
-use tidegate_people::internal::{Attempt, Choice, Credentials, Error, LOGIN_PATTERN, LOGIN_RULE, Session, Wanted, login_of};
-use tidegate_people::internal::{BASE_URL_PATTERN, EMAIL_BYTES_MAX, FirstAdministrator, Language};
-use tidegate_store::auth::{AdminGrant, Role, TABLE};
-use tidegate_store::internal::given_token_name;
+use tidegate_identity::EMAIL_BYTES_MAX;
+use tidegate_people::{Attempt, BASE_URL_PATTERN, Choice, Credentials, Error, FirstAdministrator, LOGIN_PATTERN, LOGIN_RULE};
+use tidegate_people::{Language, Session, Wanted, login_of};
+use tidegate_store::auth::{AdminGrant, Role, TABLE, given_token_name};
 use utoipa::ToSchema;
 
 const PASSWORD_BYTES: RangeInclusive<usize> = 10..=128;
@@ -301,7 +301,7 @@ async fn request_reset(request: Anonymous) -> Result<(StatusCode, Json<ResetRequ
         let language = fields.word("language", &LANGUAGES, Some(Language::English))?;
         fields.end().map(|()| (name, language))?
     };
-    tidegate_people::internal::admit_reset(request.api.rates(), &name, request.address).map_err(to_problem)?;
+    request.api.rates().reset(&name, request.address).map_err(to_problem)?;
     let can_send_mail = request.api.people().can_send_mail();
     if can_send_mail {
         tokio::spawn(async move { request.attempt().request_reset(&name, language).await });

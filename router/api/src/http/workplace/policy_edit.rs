@@ -12,7 +12,7 @@ use axum::extract::Path;
 use serde::Serialize;
 use serde_json::Value;
 use tidegate_http::Problem;
-use tidegate_people::internal::{Change, EditedText};
+use tidegate_people::{Change, EditedText};
 use tidegate_store::auth::Permission;
 use utoipa::ToSchema;
 

@@ -17,7 +17,7 @@ use axum::response::Response;
 use serde_json::{Map, Value};
 use tidegate_http::Problem;
 use tidegate_model::limits::NAME_BYTES_MAX;
-use tidegate_people::internal::QueueDefinition;
+use tidegate_people::QueueDefinition;
 use tidegate_store::auth::Permission;
 use utoipa::PartialSchema;
 use utoipa::openapi::{Ref, RefOr, Schema};

@@ -14,11 +14,10 @@ use axum::response::Response;
 use serde::Serialize;
 use tidegate_cluster::CELLS_MAX;
 use tidegate_http::Problem;
-use tidegate_model::TenantId;
-use tidegate_model::internal::ShardId;
-use tidegate_model::internal::size::SIZES;
 use tidegate_model::limits::{Limits, NAME_BYTES_MAX};
-use tidegate_people::internal::{FirstPolicy, TEMPLATES, TenantSummary, WantedPlace};
+use tidegate_model::size::SIZES;
+use tidegate_model::{ShardId, TenantId};
+use tidegate_people::{FirstPolicy, TEMPLATES, TenantSummary, WantedPlace};
 use tidegate_store::auth::{AdminGrant, Permission};
 use utoipa::ToSchema;
 

@@ -17,11 +17,11 @@ use axum::{Extension, Json};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
-use tidegate_feature::internal::RecordLock;
+use tidegate_cluster::RecordLock;
 use tidegate_http::Problem;
+use tidegate_identity::{EMAIL_BYTES_MAX, Identity};
 use tidegate_model::{SeatId, TenantId};
-use tidegate_people::internal::{BASE_URL_PATTERN, EMAIL_BYTES_MAX, Identity, LOGIN_RULE, Language, Mailer, NotMailed, User};
-use tidegate_people::internal::{base_url_of, login_of};
+use tidegate_people::{BASE_URL_PATTERN, LOGIN_RULE, Language, Mailer, NotMailed, User, base_url_of, login_of};
 use tidegate_store::auth::{AdminGrant, Permission, Role};
 use utoipa::ToSchema;
 
@@ -111,11 +111,13 @@ impl From<(TenantId, SeatId)> for OwnSeat {
 }
 
 impl Api {
-    pub(crate) fn attach_mailer(&self, mailer: Arc<dyn Mailer>) {
+    /// Sends invitations and password resets with `mailer`. Only the first call counts.
+    pub fn attach_mailer(&self, mailer: Arc<dyn Mailer>) {
         self.people().attach_mailer(mailer);
     }
 
-    pub(crate) fn base_url(&self, tenant: TenantId) -> Option<String> {
+    /// Where a tenant's people reach the node, if that is known.
+    pub fn base_url(&self, tenant: TenantId) -> Option<String> {
         self.people().base_url(tenant)
     }
 }

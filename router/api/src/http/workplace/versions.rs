@@ -9,7 +9,7 @@ use axum::extract::Path;
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use tidegate_http::Problem;
-use tidegate_people::internal::PolicyVersion as Stored;
+use tidegate_people::PolicyVersion as Stored;
 use tidegate_store::auth::Permission;
 use utoipa::ToSchema;
 

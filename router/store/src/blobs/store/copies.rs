@@ -36,7 +36,6 @@ pub fn record_name(hash: FileHash, owner: FileOwner) -> String {
     name_of(Key { hash, owner })
 }
 
-#[doc(hidden)]
 impl<D: Disk> Store<D> {
     /// Digests of what is here, in as many parts as a depot has.
     pub fn digests(&self) -> Vec<u64> {

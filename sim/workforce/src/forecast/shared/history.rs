@@ -10,7 +10,7 @@ use tidegate_exchange::problem::Language;
 use tidegate_exchange::table::{Options, Source};
 use tidegate_exchange::{ContactHistory, Kind};
 use tidegate_model::spreadsheet::guarded;
-use tidegate_plan::internal::Work;
+use tidegate_plan::Work;
 use tidegate_sim::forecast::series::Series;
 
 /// With more invalid rows than this, a result would describe only a part of a call log.

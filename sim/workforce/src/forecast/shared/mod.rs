@@ -18,7 +18,7 @@ pub use input::Input;
 pub use queue::{Forecasted, Judged, judged};
 pub use special_days::{EVENT_COLUMNS, add_holidays, events_of, incident_note, irregular_days, level_notes};
 pub use staffing::{calls_cannot_wait, channel_of, staff_intervals, staff_refusal};
-pub use tidegate_plan::internal::KEPT_DAYS;
+pub use tidegate_plan::KEPT_DAYS;
 pub use view::{Cell, Column, View};
 pub use volumes::{Volumes, forecast_csv};
 pub use work::{Description, Descriptions, agents_note, channel_name, describe_log, margin_notes, on_channel, pool_notes};

@@ -9,7 +9,7 @@ use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::forecast::core::Events;
 use tidegate_sim::forecast::holidays::Calendar;
 use tidegate_sim::forecast::series::Series;
-use tidegate_sim::internal::{disagreeing_days, hours_changed, leave_out_empty_days, level_changes, lone_days, one_off_openings};
+use tidegate_sim::forecast::{disagreeing_days, hours_changed, leave_out_empty_days, level_changes, lone_days, one_off_openings};
 
 /// Earlier incidents hardly bear on a forecast, so they are not named.
 const INCIDENT_DAYS: i64 = 70;

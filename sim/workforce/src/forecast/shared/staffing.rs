@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tidegate_exchange::Channel;
 use tidegate_exchange::problem::Language;
 use tidegate_exchange::row::{IntervalRow, Label, series_names};
-use tidegate_plan::internal::Work;
+use tidegate_plan::Work;
 use tidegate_plan::staff::{self, Interval, Options, StaffError};
 
 /// The intervals to staff and each queue's work, or why the rows cannot be staffed with these options.

@@ -4,11 +4,11 @@ use super::{Descriptions, Forecasted};
 use serde::{Deserialize, Serialize};
 use std::io::Write;
 use tidegate_model::spreadsheet::guarded;
-use tidegate_plan::internal::Work;
+use tidegate_plan::Work;
 use tidegate_sim::calibrate::DayNumber;
 use tidegate_sim::forecast::core::Events;
+use tidegate_sim::forecast::level_changes;
 use tidegate_sim::forecast::series::written;
-use tidegate_sim::internal::level_changes;
 
 /// The most that a file may state.
 const CV_MAX: f64 = 3.0;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use tidegate_exchange::Channel;
 use tidegate_exchange::problem::Language;
 use tidegate_plan::backtest::BacktestError;
-use tidegate_plan::internal::{AgentModel, Pooled, Work, logged_queues};
-use tidegate_plan::staff::Staffed;
+use tidegate_plan::staff::{Pooled, Staffed};
+use tidegate_plan::{AgentModel, Work, logged_queues};
 use tidegate_sim::calibrate::History;
 use tidegate_sim::run::Crew;
 

@@ -5,7 +5,7 @@ use crate::http::request::Asked;
 use axum::Json;
 use axum::extract::Path;
 use serde::Serialize;
-use tidegate_history::internal::{Levels, levels_at};
+use tidegate_history::{Levels, levels_at};
 use tidegate_http::Problem;
 use tidegate_model::Timestamp;
 use tidegate_store::auth::Permission;

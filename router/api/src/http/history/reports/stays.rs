@@ -6,8 +6,7 @@ use crate::http::op::{Declare, Op, get};
 use crate::http::request::Asked;
 use axum::extract::Path;
 use axum::response::Response;
-use tidegate_history::internal::{StayMetrics, stay_report};
-use tidegate_history::{History, Subject};
+use tidegate_history::{History, StayMetrics, Subject, stay_report};
 use tidegate_http::Problem;
 use tidegate_store::auth::Permission;
 

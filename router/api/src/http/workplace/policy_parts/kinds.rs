@@ -6,7 +6,7 @@ use tidegate_model::Level;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_model::policy::DESK_CODES_MAX;
 use tidegate_model::survey::Question;
-use tidegate_people::internal::PartKind;
+use tidegate_people::PartKind;
 
 const LABEL: Form = Form::Text(128);
 const ATTRIBUTE_BYTES_MAX: usize = 256;

@@ -20,7 +20,7 @@ use kinds::{KINDS, Kind};
 use serde_json::{Map, Value, json};
 use tidegate_http::Problem;
 use tidegate_model::limits::NAME_BYTES_MAX;
-use tidegate_people::internal::{Part, PartError};
+use tidegate_people::{Part, PartError};
 use tidegate_store::auth::Permission;
 
 /// The tenant, and the element's name.

@@ -3,7 +3,7 @@
 use crate::http::json::Fields;
 use crate::http::shape;
 use serde::{Deserialize, Serialize};
-use tidegate_feature::internal::kinds;
+use tidegate_feature::kinds;
 use tidegate_http::Problem;
 use tidegate_model::limits::NAME_BYTES_MAX;
 use tidegate_store::documents::Document;

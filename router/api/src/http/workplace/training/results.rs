@@ -3,7 +3,7 @@
 use super::attempt::{PracticeScore, PracticeState};
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
-use tidegate_feature::internal::kinds;
+use tidegate_feature::kinds;
 use tidegate_model::{SeatId, TenantId};
 use tidegate_store::documents::{Document, Documents};
 use tidegate_store::replicated::BODY_BYTES_MAX;
