@@ -47,7 +47,7 @@ pub fn has_ca_certificates() -> bool {
 
 /// TLS settings that trust the system's certificates.
 pub fn tls() -> rustls::ClientConfig {
-    let provider = crate::client::tls_provider();
+    let provider = tls_provider();
     match rustls::ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions() {
         Ok(builder) => builder.with_root_certificates(Arc::clone(&ROOTS)).with_no_client_auth(),
         Err(error) => unreachable!("ring supports TLS 1.2 and 1.3: {error}"),

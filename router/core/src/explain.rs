@@ -328,7 +328,7 @@ pub struct Explainer {
     conversation: ConversationId,
     refusals: BTreeMap<SeatId, Why>,
     story: Story,
-    pub(crate) levels: crate::explain::LevelsSeen,
+    pub(crate) levels: LevelsSeen,
 }
 
 impl Explainer {

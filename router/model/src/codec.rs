@@ -752,6 +752,6 @@ pub fn effect_results(packed: &[u8]) -> impl Iterator<Item = Result<EffectOutcom
 
 /// The bytes of [`Inbound::known_n`](crate::input::Inbound::known_n) in an encoded entry, if it is a customer's.
 pub fn known_n_of(entry: &mut [u8]) -> Option<&mut [u8; 4]> {
-    let is_inbound = precedence(entry) == crate::codec::Precedence::Second;
+    let is_inbound = precedence(entry) == Precedence::Second;
     entry.get_mut(HEAD_BYTES + 4..).filter(|_| is_inbound)?.first_chunk_mut()
 }

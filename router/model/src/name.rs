@@ -5,9 +5,7 @@
 //! queue and step "by name". Two different names of one policy with equal symbols are refused when the policy loads, so a
 //! collision is an error that a person reads and never a contact in the wrong queue.
 
-use crate::ReasonName;
-use crate::record::ACCOUNT_CLOSED;
-use crate::record::FORWARDED;
+use crate::record;
 use core::fmt;
 use serde::{Deserialize, Serialize};
 
@@ -102,7 +100,7 @@ impl Level {
 }
 
 /// Why a contact is cancelled when its channel account is closed.
-pub const ACCOUNT_CLOSED: ReasonName = crate::ReasonName::of(ACCOUNT_CLOSED);
+pub const ACCOUNT_CLOSED: ReasonName = ReasonName::of(record::ACCOUNT_CLOSED);
 
 /// Why a contact is cancelled when its caller is sent to an outside number.
-pub const FORWARDED: ReasonName = crate::ReasonName::of(FORWARDED);
+pub const FORWARDED: ReasonName = ReasonName::of(record::FORWARDED);

@@ -21,21 +21,6 @@ pub fn unguarded(field: &str) -> &str {
     field.strip_prefix('\'').filter(|rest| is_risky(rest)).unwrap_or(field)
 }
 
-#[cfg(test)]
-mod tests {
-    use super::{format, guarded, unguarded};
-    use alloc::borrow::ToOwned;
-
-    #[test]
-    fn only_what_could_be_a_formula_is_guarded_and_all_of_it_reads_back() {
-        let risky = ["=1+1", "+86 hotline", "-x", "@SUM(A1)", "\tx", "'=1", "''=1"].map(|text| (text, format!("'{text}")));
-        let safe = ["", "售后", "a=b", "'t Hoekje", "'"].map(|text| (text, text.to_owned()));
-        for (text, field) in risky.into_iter().chain(safe) {
-            assert_eq!((&*guarded(text), unguarded(&field)), (&*field, text));
-        }
-    }
-}
-
 /// A spreadsheet drops a leading zero, shows twelve digits with an exponent, and reads `1E5` as 100,000.
 fn is_changed_as_number(text: &str) -> bool {
     let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
@@ -58,7 +43,17 @@ pub fn unguarded_text(field: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use super::{format, guarded_text, unguarded_text};
+    use super::{format, guarded, guarded_text, unguarded, unguarded_text};
+    use alloc::borrow::ToOwned;
+
+    #[test]
+    fn only_what_could_be_a_formula_is_guarded_and_all_of_it_reads_back() {
+        let risky = ["=1+1", "+86 hotline", "-x", "@SUM(A1)", "\tx", "'=1", "''=1"].map(|text| (text, format!("'{text}")));
+        let safe = ["", "售后", "a=b", "'t Hoekje", "'"].map(|text| (text, text.to_owned()));
+        for (text, field) in risky.into_iter().chain(safe) {
+            assert_eq!((&*guarded(text), unguarded(&field)), (&*field, text));
+        }
+    }
 
     #[test]
     fn what_a_spreadsheet_would_change_stays_text_and_reads_back() {

@@ -70,11 +70,6 @@ fn is_log(name: &str) -> bool {
     name == "watermark" || name.starts_with("wal-") || name.starts_with("snap-")
 }
 
-/// Where a backup goes, if its data directory is not known.
-pub fn backup_place(to: &Path, may_hold: bool) -> anyhow::Result<Place> {
-    crate::backup::Place::anywhere(to, may_hold)
-}
-
 #[cfg(test)]
 mod tests {
     use super::{is_log, is_passing};

@@ -121,7 +121,7 @@ impl Checked {
 
     /// The documents that a configuration gives a tenant.
     pub fn library(&self, tenant: TenantId) -> Library {
-        self.knowledge.get(&tenant).map(|documents| tidegate_ai::Library::new(documents)).unwrap_or_default()
+        self.knowledge.get(&tenant).map(|documents| Library::new(documents)).unwrap_or_default()
     }
 
     /// The shard of a cluster's data node.

@@ -67,8 +67,7 @@ pub(crate) fn free(dir: &Path) -> anyhow::Result<u64> {
 
 /// Every verdict on an AI draft in the directory of a stopped node, with its draft decrypted.
 pub fn read_verdicts(dir: &Path) -> anyhow::Result<Vec<serde_json::Value>> {
-    use crate::data_dir;
-    let keys = data_dir::all(dir).into_iter().filter_map(|cell| data_dir::keys::beside(&data_dir::of(dir, cell)).transpose());
+    let keys = all(dir).into_iter().filter_map(|cell| keys::beside(&of(dir, cell)).transpose());
     Verdicts::new(dir, keys.collect::<anyhow::Result<_>>()?).read_all()
 }
 

@@ -53,10 +53,10 @@ impl Signals {
 
 /// [`Signals::wants_person`](crate::signals::Signals::wants_person) alone, without the cost of the other signals.
 pub fn wants_person(text: &str) -> bool {
-    crate::signals::person::wanted(&crate::text::plain(text))
+    person::wanted(&crate::text::plain(text))
 }
 
 /// Like [`wants_person`], where the customer may only be giving an opinion of one.
 pub fn requests_person(text: &str) -> bool {
-    crate::signals::person::requested(&crate::text::plain(text))
+    person::requested(&crate::text::plain(text))
 }

@@ -151,7 +151,11 @@ impl Client {
         Self::within(setup, tidegate_http::Egress::default())
     }
 
-    pub(crate) fn within(setup: Setup, egress: tidegate_http::Egress) -> Result<Self, SetupError> {
+    /// As [`Client::new`], and it connects only where `egress` allows.
+    ///
+    /// # Errors
+    /// [`SetupError`].
+    pub fn within(setup: Setup, egress: Egress) -> Result<Self, SetupError> {
         let http = http::Client::within(setup.phases.connect, egress);
         Self::over(setup, http)
     }
@@ -474,10 +478,3 @@ impl Speaking<'_> {
     }
 }
 
-/// As [`Client::new`], and it connects only where `egress` allows.
-///
-/// # Errors
-/// [`SetupError`].
-pub fn client_within(setup: Setup, egress: Egress) -> Result<Client, SetupError> {
-    Client::within(setup, egress)
-}

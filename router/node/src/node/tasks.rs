@@ -134,7 +134,7 @@ impl NodeHandle {
     }
 
     /// A contact's data, no older than transcript item `n`: what a change may be based on.
-    pub(crate) async fn task_data_from(
+    pub async fn task_data_from(
         &self,
         tenant: TenantId,
         conversation: ConversationId,

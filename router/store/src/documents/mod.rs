@@ -212,11 +212,6 @@ fn report(error: &io::Error) {
     tracing::error!(%error, "a record cannot be read");
 }
 
-/// Reads the documents of an existing directory without changing its files, for a diagnosis. Blocking.
-pub fn inspect_documents(path: &Path, now_ms: fn() -> u64) -> std::io::Result<Documents> {
-    crate::documents::Documents::inspect(path, now_ms)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -157,14 +157,10 @@ impl Workforce {
         let _at_the_end = CancelAll(self.jobs.clone());
         loop {
             tokio::time::sleep(SWEEP).await;
-            for (id, tenant) in self.known() {
+            for (id, _) in self.known() {
                 let is_gone = self.cells.is_deleted(id) || !(self.keeps)(id);
                 if is_gone || self.deciding.term(id).is_err() {
                     self.jobs.forget(id.0);
-                    tenant.store.forget();
-                }
-                if is_gone {
-                    tenant.own_copy.forget();
                 }
             }
         }

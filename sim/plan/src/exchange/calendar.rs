@@ -98,7 +98,6 @@ pub(crate) fn fold(text: &mut String, line: &str) {
 
 /// Adds a property to an iCalendar text, with its value escaped and its line folded.
 pub fn calendar_line(text: &mut String, name: &str, value: &str) {
-    use crate::exchange::calendar::{escaped, fold};
     fold(text, &format!("{name}:{}", escaped(value)));
 }
 

@@ -105,7 +105,7 @@ impl Update {
         let is_merge = matches!(self.edit, Edit::Merge(_));
         if let Edit::Replace(given) | Edit::Merge(given) = &self.edit {
             let ((reference, old, _), own_id) =
-                match api.node(tenant).task_data_from(tenant, (view.conversation, contact), view.n).await {
+                match api.node(tenant).task_data_from(tenant, view.conversation, contact, view.n).await {
                     (TaskData::Unavailable, _) => return Err(busy()),
                     (old, own_id) => (shown(old, true), own_id),
                 };
