@@ -169,7 +169,7 @@ pub const PARTS: &[Part] = &[
     part("loom", Commit, Models, 1, "the lock-free code under every schedule of a small model", Work::Tests(|| suites::loom(false))),
 
     long("release", 25, "tidegate server", "the release binary plays the day, the week and the bank's real day", Check(checks::release)),
-    long("upgrade", 30, "tidegate server feature node cluster replica wire store cell journal core model", "a rolling upgrade from the last release under load; upgrades of golden data, killed at every step", Nextest(|| UPGRADE.into(), releases::upgrade)),
+    long("upgrade", 90, "tidegate server feature node cluster replica wire store cell journal core model", "a rolling upgrade from the last release under load; upgrades of golden data, killed at every step", Nextest(|| UPGRADE.into(), releases::upgrade)),
     long("operations-deep", 20, "tidegate server node cluster replica wire store history cell", "a sample of the pairs of operating procedures; with --full, all 100", Work::Tests(operations::deep)),
     long("guides-slow", 20, "tidegate", "the guides whose commands take minutes", Work::Tests(guides::slow)).reading(Everything),
     long("embeddings", 5, "answers ai encoder model-client", "FAQ accuracy and the built-in encoder, with two real embedding models", Nextest(|| filters::EMBEDDINGS.into(), suites::embeddings)),

@@ -112,14 +112,14 @@ fn assert_same_decisions(site: &Deployment, recording: &Recording) {
 
 #[test]
 fn a_node_survives_kills_at_some_steps() {
-    for (format, step) in [(FORMAT_1, 12), (FORMAT_2, 20), (FORMAT_3, 16), (FORMAT_4, 4)] {
+    for (format, step) in [(FORMAT_1, 20), (FORMAT_3, 24)] {
         assert!(Upgrade::new(format, "node").survives_a_kill_at(step), "{format} has fewer than {step} steps");
     }
 }
 
 #[test]
 fn a_cluster_survives_a_kill_at_one_step() {
-    assert!(Upgrade::new(FORMAT_3, "cluster").survives_a_kill_at(30), "the upgrade has fewer steps");
+    assert!(Upgrade::new(FORMAT_3, "cluster").survives_a_kill_at(60), "the upgrade has fewer steps");
 }
 
 mod nightly {

@@ -1,4 +1,4 @@
-//! Two shards and their directory of tenants, names, tokens and users open in every later release: `tests/golden/shards-1`.
+//! Two shards and their directory of tenants, names, tokens and users open in every later release: `tests/golden/shards-N`.
 
 use super::deployment::{ADMIN_TOKEN, Deployment};
 use super::fixed_date::{compare_responses, configure_pair, note_responses, pack, read_json, recorder, stored, unpack, write};
@@ -89,6 +89,11 @@ async fn read(archive: &Path) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_recorded_shards_are_read_back() {
     read(&stored("shards-1/cluster.tar.gz")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_recorded_shards_with_a_record_store_are_read_back() {
+    read(&stored("shards-2/cluster.tar.gz")).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
