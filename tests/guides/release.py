@@ -47,8 +47,13 @@ def link_missing(directory, today):
 
 
 def commands(transcript):
-    """The commands of a `console` block. What they print is for people, and may be reworded."""
-    return re.findall(r"^\$ (.*)", transcript.replace("\\\n", ""), re.MULTILINE)
+    """The commands of a `console` block. Their output is for people and may change, but one that shows an error must fail."""
+    found = []
+    for part in f"\n{transcript}".replace("\\\n", "").split("\n$ ")[1:]:
+        command, *shown = part.splitlines()
+        fails = any(line.startswith("tidegate: ") for line in shown)
+        found.append(f"if {command}; then false; fi" if fails else command)
+    return found
 
 
 def programs(root):

@@ -1,7 +1,9 @@
 """A plugin for the last release's guide tests: it selects the pages in `TIDEGATE_PAGES`, and runs their transcripts too."""
 
 import os
+import shlex
 
+import manual
 import release
 from reader import Reader
 
@@ -22,8 +24,11 @@ def run_here(reader, _test, kind):
     if kind == "console" and reader.page.removesuffix(".zh") in os.environ["TIDEGATE_TRANSCRIPTS"].split():
         reader.sh("cd $(mktemp -d -p $HOME)")
         reader.copy_examples()
+        # The pages name examples without their directory, and a stopped node's data.
+        log = shlex.quote(str(manual.ROOT / "tests/golden/v1/node"))
+        reader.sh(f"cp examples/intervals/*.csv examples/scenarios/* .; cp -rT {log} node; gunzip node/*.gz")
         for block in blocks:
-            reader.sh("\n".join(release.commands(block.text)))
+            reader.sh("\n".join(release.commands(block.text)).replace("/var/lib/tidegate", "node"))
         reader.sh("cd")
 
 

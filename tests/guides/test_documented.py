@@ -121,7 +121,7 @@ def test_each_difference_has_its_upgrade_step():
 @pytest.mark.parametrize(
     ("file", "old", "new"),
     [
-        ("docs/guides/tasks.md", "api POST contacts", "api POST planted"),
+        ("docs/guides/tasks.md", "api PATCH contacts/1", "api PATCH planted/1"),
         ("docs/guides/planning/erlang.md", "$ tidegate erlang", "$ tidegate --planted erlang"),
         ("docs/start/operator.md", "tidegate config", "tidegate --planted config"),
         ("examples/scenarios/night.toml", "[[demand]]", "[[demand]]\nplanted = 1"),
