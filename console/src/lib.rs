@@ -9,6 +9,8 @@
 //! ```
 //! let pages: axum::Router = tidegate_console::routes();
 //! ```
+//!
+//! This crate is internal: embedders use `tidegate-server`.
 #![forbid(unsafe_code)]
 
 mod demonstration;

@@ -9,7 +9,7 @@
 //! - [`node::NodeHandle`] takes customers' and agents' inputs, and answers queries. [`http::router`] serves the HTTP API.
 //! - [`node::Conversation`] addresses one conversation, and a [`behaviour::Behaviour`] takes part in each.
 //!
-//! Hidden items, including the `internal` modules of the crates behind this one, may change in any release.
+//! Items that this page and the manual do not show may change in any release.
 //!
 //! ```
 //! use tidegate_model::input::{ContactRequest, FirstOwner, Inbound, InboundAct};

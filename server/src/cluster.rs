@@ -117,6 +117,7 @@ const RESOLVE_EVERY: Duration = Duration::from_secs(2);
 
 /// A node's connection to its cluster. Dropping it stops the consensus runtime.
 pub struct Link {
+    /// The transport to the other nodes.
     pub carrier: Arc<Carrier>,
     _runtime: Consensus,
 }

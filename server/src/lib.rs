@@ -81,7 +81,7 @@ pub use edge::Edge;
 pub use features::openapi;
 pub use moves::from_backup::{SendRestore, restore_tenant};
 pub use planner::Planner;
-pub use resources::first::request_first_inbox;
+pub use resources::request_first_inbox;
 pub use server::{Builder, Error, ReloadError, Server};
 pub use tidegate_channels::channel;
 pub use tidegate_channels::provider::Account;

@@ -108,7 +108,7 @@ impl OtherShards {
     }
 }
 
-impl port::Shards for OtherShards {
+impl tidegate_people::Shards for OtherShards {
     fn own(&self) -> ShardId {
         self.own
     }

@@ -12,6 +12,8 @@
 //! A hand-over is a transfer: the contact keeps its seniority, the next agent reads a summary, and the customer is told. What was decided is
 //! read back from the transcript, so a restart says nothing twice and forgets nobody. The crate refuses to know how customers reach it, what a
 //! queue is, and every crate of the house but the model, the answers and the client of language models.
+//!
+//! This crate is internal: embedders use `tidegate-server`.
 #![forbid(unsafe_code)]
 
 mod answerer;

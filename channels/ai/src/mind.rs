@@ -64,7 +64,7 @@ pub struct Faqs(Vec<Arc<Answers>>);
 impl Faqs {
     /// FAQs that were learnt.
     pub fn new(faqs: impl IntoIterator<Item = Answers>) -> Self {
-        Self(faqs.into_iter().inspect(prepare_matching).map(Arc::new).collect())
+        Self(faqs.into_iter().inspect(Answers::prepare_matching).map(Arc::new).collect())
     }
 
     pub(crate) fn all(&self) -> &[Arc<Answers>] {

@@ -146,8 +146,12 @@ impl Answers {
         &self.faq
     }
 
-    /// Builds the index that [`match_entries`] would build at its first question.
-    pub fn word_index(&self) -> &WordIndex {
+    /// Builds the index that the first question would otherwise wait for.
+    pub fn prepare_matching(&self) {
+        self.word_index();
+    }
+
+    fn word_index(&self) -> &WordIndex {
         let texts = |entry: &Entry| entry.questions.iter().map(|question| self.words.applied(question)).collect::<Vec<_>>();
         self.word_index.get_or_init(|| WordIndex::new(self.faq.entries().iter().map(texts)))
     }

@@ -13,6 +13,8 @@
 //! Everything learns in this process from text that people can read, in seconds; nothing is downloaded. The live node and the twin get
 //! the same answers to the last bit: arithmetic is IEEE's, the rest the pinned `libm`'s, and no order is left to chance. The crate refuses
 //! to know files, sockets, conversations' owners and every other crate of the house, so that it can be used alone.
+//!
+//! This crate is internal: embedders use `tidegate-server`.
 #![forbid(unsafe_code)]
 
 mod act;

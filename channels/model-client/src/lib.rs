@@ -32,6 +32,8 @@
 //!
 //! The first two lines know neither clocks nor sockets; the tests of the rest run in virtual time, over connections in memory. The crate refuses
 //! to know conversations' owners, queues, and every other crate of the house: whoever drives it hands over what a model said.
+//!
+//! This crate is internal: embedders use `tidegate-server`.
 #![forbid(unsafe_code)]
 
 pub mod answer;

@@ -201,7 +201,7 @@ impl<'a> Check<'a> {
     }
 
     /// What the checked table claims and reads.
-    pub fn uses<'c>(&'c self) -> &'c Uses {
+    pub fn uses(&self) -> &Uses {
         &self.uses
     }
 

@@ -3,6 +3,8 @@
 //! Generic code is compiled as its user is, and the router is not optimised for tests: there the cipher made a few megabytes a second,
 //! and nodes gave up waiting for each other's files. Here it is optimised in every profile. It refuses to know what is sealed, in which
 //! form, and where keys lie.
+//!
+//! This crate is internal: embedders use `tidegate-router`.
 #![forbid(unsafe_code)]
 
 use aes_gcm_siv::aead::AeadInOut;

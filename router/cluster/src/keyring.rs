@@ -15,9 +15,11 @@ use tidegate_store::keys::Keys;
 
 /// See the module head.
 pub struct Keyring {
+    /// This cell's keys.
     pub own: Keys,
     /// Cell 1 first.
     pub all: Arc<[Keys]>,
+    /// Which cell has each tenant.
     pub atlas: Arc<Atlas>,
 }
 

@@ -196,6 +196,7 @@ type Adopt = Box<dyn Fn(TenantId, &[SeatId]) + Send + Sync>;
 
 /// The texts of policies that this node has. Both block for the disk.
 pub trait Texts: Send + Sync {
+    /// The text with this hash.
     fn find(&self, hash: &[u8; 32]) -> Option<String>;
     /// Whether it is kept.
     fn keep(&self, text: &str) -> bool;
@@ -203,6 +204,7 @@ pub trait Texts: Send + Sync {
 
 /// The agents whose desks are connected to this node.
 pub trait Desks: Send + Sync {
+    /// Their seats.
     fn connected(&self) -> Vec<(TenantId, SeatId)>;
 
     /// Whether a conversation's customer is connected here.

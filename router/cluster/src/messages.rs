@@ -48,9 +48,13 @@ pub(super) enum Question {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Hint {
+    /// The customer is typing.
     CustomerTypes,
+    /// An agent is typing.
     AgentTypes(SeatId),
+    /// The customer's display name.
     Name(String),
+    /// How many replies the provider still lets through.
     Replies(Replies),
     /// A desk was opened for a seat, at a time of the sender's clock. It is about no conversation.
     DeskOpened(SeatId, SystemTime),

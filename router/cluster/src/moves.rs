@@ -206,6 +206,7 @@ pub(super) async fn import(to: &CellHandle, tenant: TenantId, number: u32, bytes
 }
 
 impl Cluster {
+    /// Which cell has each tenant.
     pub fn atlas(&self) -> &Arc<Atlas> {
         &self.inner.site.atlas
     }

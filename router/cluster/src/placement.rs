@@ -93,6 +93,7 @@ impl Placement {
         Ok(all)
     }
 
+    /// Each tenant's configured cell.
     pub fn homes(&self) -> impl Iterator<Item = (TenantId, CellId)> {
         self.tenants.iter().map(|(tenant, cell)| (TenantId(*tenant), CellId(*cell)))
     }

@@ -46,6 +46,7 @@ pub struct Leg {
 }
 
 impl Atlas {
+    /// A table in which each tenant is in its configured cell.
     pub fn new(homes: impl Iterator<Item = (TenantId, CellId)>) -> Self {
         let (routes, moving, is_drawn, redrawn) = Default::default();
         Self {

@@ -68,5 +68,5 @@ pub use tenant::{
 /// Newest version of the deciding code. A tenant begins with version 1 and decides by the version in its state, which `Admin::Version` raises
 /// once every replica can: a log means for ever what it meant when it was written.
 ///
-/// `internal/since.rs` in `tidegate-model` lists what each version added.
+/// [`tidegate_model::since`] lists what each version added.
 pub const SEM_VERSION: u32 = 11;

@@ -212,7 +212,7 @@ impl Router {
         let Some(larger) = size::doubled(seen, full) else { return Ok(false) };
         // It is refused if another call has grown the tenant further.
         self.node().submit(TENANT, &Input::Admin(Admin::Limits(larger))).await?;
-        Ok(self.node().query(TENANT, limits).await? != *seen)
+        Ok(self.node().query(TENANT, tidegate_core::Tenant::limits).await? != *seen)
     }
 
     async fn submit_all(&self, entries: &[Vec<u8>]) -> Result<(), Error> {

@@ -238,7 +238,7 @@ impl Metrics {
         for wait in sum.waits.iter().filter(|_| ending.has_wait) {
             let passage =
                 Passage { arrived_ms: 0, asked_ms: ending.has_asked.then_some(0), left_queue_ms: wait.0, exit: ending.exit };
-            self.counts.add(&passage, ending.counted, within.0);
+            self.counts.record_as(&passage, ending.counted, within.0);
         }
         self.counts.contacts = contacts;
         self.transfers += sum.transfers;

@@ -115,7 +115,7 @@ impl Closure {
     /// The closure of `queue` at `at`; none if it or its overflow is open. An unknown name means the default queue.
     pub fn of(policy: PolicyView<'_>, queue: QueueName, at: Timestamp) -> Option<Self> {
         let named = |name: QueueName| policy.queues.iter().find(|queue| QueueName::of(&queue.name) == name);
-        let mut queue = named(queue).or_else(|| named(QueueName::of(&policy.default_queue)))?;
+        let mut queue = named(queue).or_else(|| named(QueueName::of(policy.default_queue)))?;
         let mut closure = Self { at, opens_at: None, utc_offset_s: 0, takes_messages: false };
         for _ in policy.queues {
             let hours = policy.hours.iter().find(|hours| queue.hours.as_ref() == Some(&hours.name) && !hours.is_open(at))?;

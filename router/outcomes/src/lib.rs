@@ -9,6 +9,8 @@
 //! the customer's own word makes that `Confirmed`; what a machine contained stands in one value with who came again; a mean never stands
 //! without its percentiles and its number; service level has three named variants with their counts. It refuses to know clocks, files,
 //! sockets and names of classes.
+//!
+//! This crate is internal: embedders use `tidegate-server`.
 
 #![forbid(unsafe_code)]
 

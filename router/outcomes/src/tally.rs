@@ -93,8 +93,12 @@ impl Counts {
     }
 
     /// Like [`Counts::record`], with the rates following `counted` instead of the passage's exit.
+    pub fn record_as(&mut self, passage: &Passage, counted: Exit, within_ms: u64) {
+        self.add(passage, counted, within_ms);
+    }
+
     #[inline]
-    pub fn add(&mut self, passage: &Passage, counted: Exit, within_ms: u64) -> Option<(Waited, u64)> {
+    fn add(&mut self, passage: &Passage, counted: Exit, within_ms: u64) -> Option<(Waited, u64)> {
         self.contacts += 1;
         self.exits.count(passage.exit);
         let waited = passage.waited_ms().filter(|_| !matches!(passage.exit, Exit::Cancelled(_)))?;

@@ -449,6 +449,7 @@ impl Provider {
         alike.iter().filter(|(known, ..)| ignores_case || known == login).map(|(_, tenant, seat, _)| (*tenant, *seat)).collect()
     }
 
+    /// Replaces the logins that sign agents in to their seats.
     pub fn replace_logins(&self, logins: Vec<(String, TenantId, SeatId, u32)>) {
         self.logins.store(Arc::new(logins));
     }

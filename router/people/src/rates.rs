@@ -77,6 +77,7 @@ impl<K: Hash + Eq> Keyed<K> {
 
 /// The buckets of an API.
 pub struct Rates {
+    /// The limits in force.
     pub limits: RateLimits,
     started: Instant,
     tokens: Keyed<(Option<TenantId>, String)>,
@@ -98,6 +99,7 @@ const SLOWER: u64 = 30;
 const RESETS_SLOWER: u64 = 600;
 
 impl Rates {
+    /// Counters at zero.
     pub fn new(limits: RateLimits) -> Self {
         Self {
             limits,

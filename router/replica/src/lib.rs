@@ -75,6 +75,8 @@
 //!   by the feed or not. The next [`Event::Term`] settles it: what has not come by then never will.
 //! - **A replica that forgot does not vote.** Whoever finds a hole, damage or an empty disk where a log was is a new replica to
 //!   the others: it is given everything anew by the leader, takes its old place only then, and says so ([`Status::repair`]).
+//!
+//! This crate is internal: embedders use `tidegate-router`.
 #![forbid(unsafe_code)]
 
 mod codec;

@@ -108,6 +108,7 @@ async fn blocking<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send
     done.map_err(|error| NoteError::Disk { what: error.to_string() })
 }
 
+/// Reads a file that [`write()`] wrote, and verifies its hash. Blocking.
 pub fn read(dir: &dyn Directory, name: &str) -> io::Result<Option<Vec<u8>>> {
     let Some(bytes) = dir.read(name)? else { return Ok(None) };
     match bytes.split_first_chunk::<HASH_BYTES>() {
@@ -116,6 +117,7 @@ pub fn read(dir: &dyn Directory, name: &str) -> io::Result<Option<Vec<u8>>> {
     }
 }
 
+/// Replaces a file atomically, with a hash before its content. Blocking.
 pub fn write(dir: &dyn Directory, name: &str, note: &[u8]) -> io::Result<()> {
     dir.replace(name, &[blake3::hash(note).as_bytes(), note].concat())
 }

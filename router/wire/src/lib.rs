@@ -7,6 +7,8 @@
 //!
 //! It knows nodes, cells and terms by number, and refuses to know who leads, what is asked, and what a message says. Time is tokio's,
 //! so that a rig can drive everything on a socket in memory.
+//!
+//! This crate is internal: embedders use `tidegate-router`.
 #![forbid(unsafe_code)]
 
 // The fuzz targets compile `tests/link_model.rs` too, so it uses this name.

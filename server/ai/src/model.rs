@@ -7,7 +7,7 @@ use tidegate_ai::Embedder;
 use tidegate_answers::Thresholds;
 use tidegate_answers::dialogue::Mode;
 use tidegate_http::Egress;
-use tidegate_model_client::client::{Client, Key, Phases, Provider, Setup, SetupError, client_within};
+use tidegate_model_client::client::{Client, Key, Phases, Provider, Setup, SetupError};
 use tidegate_model_client::gate::PerMinute;
 
 /// The endpoints' names in logs and tests.
@@ -99,7 +99,7 @@ impl ModelConfig {
     pub(super) fn client_named(&self, names: &[&str]) -> Result<Client, SetupError> {
         let providers = names.iter().zip(&self.endpoints).map(|(name, endpoint)| endpoint.provider(name));
         let phases = Phases { whole: self.timeout, first: self.first_token_timeout, ..Phases::default() };
-        client_within(Setup { phases, ..Setup::new(providers.collect::<Result<_, _>>()?) }, self.egress.clone())
+        Client::within(Setup { phases, ..Setup::new(providers.collect::<Result<_, _>>()?) }, self.egress.clone())
     }
 }
 

@@ -17,22 +17,27 @@ pub const WITHIN_S: u64 = 20;
 pub struct Books {
     within: Millis,
     only: Option<TenantId>,
+    /// Each tenant's book.
     pub tenants: BTreeMap<TenantId, Tenant>,
 }
 
+/// One tenant's outcomes.
 pub struct Tenant {
     book: Book,
     classes: BTreeMap<ClassName, String>,
+    /// The time of its latest output.
     pub last: Timestamp,
 }
 
 impl Books {
+    /// Empty books with the service level at `within_s`, for `only` one tenant or for all.
     pub fn new(within_s: u64, only: Option<TenantId>) -> Self {
         Self { within: Millis::from_secs(within_s), only, tenants: BTreeMap::new() }
     }
 }
 
 impl Tenant {
+    /// The outcomes so far.
     pub fn report(&self) -> Report {
         self.book.report(self.last, |class| self.classes.get(&class).cloned().unwrap_or_default())
     }

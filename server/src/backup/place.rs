@@ -44,7 +44,7 @@ impl Place {
     }
 
     /// The same where the data directory is not known.
-    pub(crate) fn anywhere(to: &Path, may_hold: bool) -> anyhow::Result<Self> {
+    pub fn anywhere(to: &Path, may_hold: bool) -> anyhow::Result<Self> {
         let shown = to.display();
         let to = std::path::absolute(to).with_context(|| format!("{shown} is not a valid directory name"))?;
         let parent = to.parent().with_context(|| format!("{shown} is not a valid directory name"))?.to_owned();

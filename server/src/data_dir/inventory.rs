@@ -92,7 +92,7 @@ impl Inventory {
         let mut losses = Vec::new();
         let documents = std::cell::LazyCell::new(|| {
             let path = dir.join(documents::DIRECTORY);
-            path.is_dir().then(|| tidegate_router::documents::inspect_documents(&path, crate::system::wall_ms).ok()).flatten()
+            path.is_dir().then(|| tidegate_router::documents::Documents::inspect(&path, crate::system::wall_ms).ok()).flatten()
         });
         let was_deleted = |path: &str| {
             let name = path.rsplit('/').next().unwrap_or(path);

@@ -17,7 +17,7 @@ use tidegate_model::{CellId, NodeId, Seq};
 use tidegate_replica::{OpenError, Stopped};
 use tidegate_router::audit::{self, Audit, AuditError};
 use tidegate_router::auth::Tokens;
-use tidegate_router::cluster::internal::check_placement;
+use tidegate_router::cluster::check_placement;
 use tidegate_router::events::EventsError;
 
 const RESTORE: &str = "restore it from a backup";

@@ -18,7 +18,6 @@ use tidegate_ai_agents::AiConfig;
 use tidegate_email::Email;
 use tidegate_model::TenantId;
 use tidegate_router::documents;
-use tidegate_router::documents::inspect_documents;
 use tidegate_router::events::EventsConfig;
 use tidegate_voice::Voice;
 
@@ -99,7 +98,7 @@ impl Installation {
             return Ok(None);
         }
         crate::cluster::find_log(dir, self.checked.cluster.is_some())?;
-        let documents = Arc::new(inspect_documents(&path, wall_ms).with_context(unreadable)?);
+        let documents = Arc::new(documents::Documents::inspect(&path, wall_ms).with_context(unreadable)?);
         let directory = self.checked.cluster.as_ref().map(|own| Directory::open(own, &documents, dir)).transpose()?;
         let secret = self.secret()?.unwrap_or_default();
         Ok(Some(Catalogue::open(&Registry::default(), documents, &secret, Declared::of(&self.checked), directory)))

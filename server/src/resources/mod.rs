@@ -27,7 +27,7 @@ mod write;
 
 pub(crate) use catalogue::{Catalogue, Declared};
 pub(crate) use closing::Closer;
-pub(crate) use first::request_first_inbox;
+pub use first::request_first_inbox;
 pub(crate) use oauth::MailSignIns;
 
 use crate::channels::web::Web;

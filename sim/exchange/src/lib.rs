@@ -10,6 +10,8 @@
 //! - [`problem`]: every mistake with its place and its remedy, in English and 中文.
 //!
 //! Files are read as streams: ten million rows take no more memory than a thousand. It refuses to know what the figures are used for.
+//!
+//! This crate is internal: embedders use `tidegate-plan`.
 #![forbid(unsafe_code)]
 
 pub mod amount;

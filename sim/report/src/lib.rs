@@ -10,6 +10,8 @@
 //! - [`html`], [`words`], [`number`], [`clock`]: escaped text, two languages, figures with as many digits as are known, times of day.
 //!
 //! It refuses to know how a figure was made, and any address outside its own page.
+//!
+//! This crate is internal: embedders use `tidegate-plan`.
 #![forbid(unsafe_code)]
 
 pub mod blocks;

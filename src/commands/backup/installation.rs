@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 use tidegate_channels::client::http::exchange;
 use tidegate_model::{NodeId, TenantId};
 use tidegate_router::http::backups::{BackupPart, BackupPartStatus, BegunBackup};
-use tidegate_server::backup::{Holds, Installation, Manifest, Place, ShardPart, backup_place, free, receive_part};
+use tidegate_server::backup::{Holds, Installation, Manifest, Place, ShardPart, free, receive_part};
 use tidegate_server::{BackupBucket, restore_tenant};
 
 /// Between two looks at the parts that are being made, and between two attempts of a read.
@@ -174,8 +174,8 @@ pub(super) fn back_up(args: &Backup, url: &str, lang: Lang) -> Result<(), Failur
     let to = args.data_dir.as_deref();
     let bucket = new_in_bucket(to, lang)?;
     let local = bucket.as_ref().map(BackupBucket::directory).or(to.map(Path::to_owned));
-    let place = local.as_deref().map(|local| backup_place(local, false)).transpose().map_err(Failure::Input)?;
-    let keys_place = args.keys.as_deref().map(|keys| backup_place(keys, true)).transpose().map_err(Failure::Input)?;
+    let place = local.as_deref().map(|local| Place::anywhere(local, false)).transpose().map_err(Failure::Input)?;
+    let keys_place = args.keys.as_deref().map(|keys| Place::anywhere(keys, true)).transpose().map_err(Failure::Input)?;
     let former = keys_place.as_ref().map(Place::replaced).transpose().map_err(Failure::Input)?.flatten();
     let former_index = former.as_deref().map(former_keys).transpose().map_err(Failure::Input)?;
     let mut made = Vec::new();

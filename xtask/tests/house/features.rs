@@ -1,5 +1,5 @@
-//! `tidegate-features` turns on the same dependency features as a test build of the whole workspace, and plain Cargo
-//! commands turn on none that only tests need.
+//! `tidegate-features` turns on the same dependency features as a test build of the whole workspace, and the product
+//! has the same features as its tests. So every library is built once.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,11 @@ use crate::tree::{Tree, assert_clean};
 
 /// Each package of the selection with its enabled features.
 fn features(selection: &[&str]) -> BTreeSet<String> {
-    let arguments = ["tree", "--locked", "-e", "normal,build,dev", "--prefix", "none", "--format", "{p} [{f}]"];
+    features_along("normal,build,dev", selection)
+}
+
+fn features_along(edges: &str, selection: &[&str]) -> BTreeSet<String> {
+    let arguments = ["tree", "--locked", "-e", edges, "--prefix", "none", "--format", "{p} [{f}]"];
     let tree = cargo(&[&arguments, selection].concat(), None);
     tree.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
 }
@@ -20,8 +24,7 @@ fn testing_one_crate_reuses_the_workspace_build() {
     let unified = features(&["-p", "tidegate-features"]);
     assert!(unified.len() > 100, "{unified:?}");
     let has_no_library = |line: &&String| {
-        let names =
-            ["tidegate v", "tidegate-counts v", "tidegate-embed-examples v", "tidegate-python v", "tidegate-released v", "xtask v"];
+        let names = ["tidegate v", "tidegate-counts v", "tidegate-embed-examples v", "tidegate-python v", "xtask v"];
         names.iter().any(|name| line.starts_with(name))
     };
     let missing: Vec<_> = whole.difference(&unified).filter(|line| !line.is_empty() && !has_no_library(line)).cloned().collect();
@@ -32,19 +35,15 @@ fn testing_one_crate_reuses_the_workspace_build() {
 fn the_gate_reuses_what_plain_cargo_test_has_built() {
     let whole = features(&["--workspace"]);
     let differing: Vec<_> = features(&[]).difference(&whole).cloned().collect();
-    assert_clean("the workspace build gives these more features; add those to the binary's dev-dependencies", &differing);
+    assert_clean("the workspace build gives these more features; add those to the binary's dependencies", &differing);
 }
 
 #[test]
-fn plain_cargo_builds_no_test_rig_into_the_product() {
-    let rigs = |selection: &[&str]| -> Vec<String> {
-        let tree =
-            cargo(&[&["tree", "--locked", "-e", "normal", "--prefix", "none", "--format", "{p},{f},"], selection].concat(), None);
-        let has_rig = |line: &&str| [",rig,", ",plant,", ",standin,", ",test-util,"].iter().any(|feature| line.contains(feature));
-        tree.lines().filter(has_rig).map(str::to_owned).collect()
-    };
-    assert!(!rigs(&["--workspace"]).is_empty());
-    assert_clean("test rigs among the default members", &rigs(&[]));
+fn cargo_test_reuses_what_cargo_build_has_built() {
+    let product = features_along("normal,build", &[]);
+    assert!(product.len() > 100, "{product:?}");
+    let differing: Vec<_> = product.difference(&features(&[])).cloned().collect();
+    assert_clean("tests give these more features; add those to the binary's dependencies", &differing);
 }
 
 #[test]

@@ -477,4 +477,3 @@ impl Speaking<'_> {
         }
     }
 }
-

@@ -90,10 +90,9 @@ pub use workplace::tool_and_form;
 pub use workplace::{ConfiguredAccount, FaqEntry, Workplace};
 
 pub(crate) use workplace::ai_replay;
-pub(crate) use workplace::forms;
 pub(crate) use workplace::knowledge;
+pub(crate) use workplace::resources;
 pub(crate) use workplace::training;
-pub(crate) use workplace::{declared, resources};
 
 use arc_swap::ArcSwap;
 use axum::Router;

@@ -11,7 +11,9 @@ use tidegate_matcher::ring::Credits;
 /// What one cell knows of a tenant's moves.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Stay {
+    /// Whether the tenant lives in this cell.
     pub abode: Abode,
+    /// Its moves so far.
     pub moves: Vec<Move>,
 }
 

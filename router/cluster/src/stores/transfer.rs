@@ -382,6 +382,7 @@ impl Transfer {
 mod tests {
     use super::*;
     use proptest::prelude::*;
+    use std::collections::BTreeMap;
     use tidegate_store::keys::{Keys, is_blank_key};
 
     fn object(of: u128, term: u64, bytes: usize) -> Object {

@@ -295,10 +295,6 @@ impl Live {
         self.inner.standings.by_account(tenant)
     }
 
-    pub(crate) fn add_set_aside(&self, tenant: TenantId, queues: &mut [tidegate_core::tenant::QueueView]) {
-        self.inner.standings.add_set_aside(tenant, queues);
-    }
-
     /// When the longest current wait of each queue began. A transfer begins a new wait.
     pub fn earliest_entries(&self, tenant: TenantId) -> Vec<(QueueName, Timestamp)> {
         self.inner.standings.earliest_entries(tenant)
@@ -506,7 +502,7 @@ impl Live {
     /// aside, for instance for an assignee who is signed out. O(queues).
     pub fn add_set_aside(&self, tenant: TenantId, ledger: &Ledger, queues: &mut [QueueView]) {
         if queues.iter().map(|queue| u64::from(queue.waiting)).sum::<u64>() < ledger.waiting + ledger.in_offer {
-            self.add_set_aside(tenant, queues);
+            self.inner.standings.add_set_aside(tenant, queues);
         }
     }
 }

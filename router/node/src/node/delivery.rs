@@ -5,7 +5,7 @@
 //! numbers. It refuses to know what a subscription is.
 
 use super::{News, NodeHandle, WeakNode};
-use crate::webhook::internal::{EventSource, replace_tenant};
+use crate::webhook::{EventSource, replace_tenant};
 use crate::webhook::{Files, HookError, Signal, Webhooks, WebhooksConfig};
 use std::collections::BTreeMap;
 use std::sync::Arc;

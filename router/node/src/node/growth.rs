@@ -15,7 +15,7 @@ use tidegate_model::{TenantId, size};
 /// # Errors
 /// [`CreateTenantError`]. The tenant may have grown if the log did not answer; a second call is harmless.
 pub async fn grow_tenant(node: &NodeHandle, tenant: TenantId, wanted: Limits) -> Result<Ordering, CreateTenantError> {
-    let current = node.query(tenant, limits).await.map_err(Port)?;
+    let current = node.query(tenant, tidegate_core::Tenant::limits).await.map_err(Port)?;
     let order = current.conversations.cmp(&wanted.conversations);
     if order.is_ge() {
         return Ok(order);

@@ -134,13 +134,7 @@ impl NodeHandle {
     }
 
     /// A contact's data, no older than transcript item `n`: what a change may be based on.
-    pub async fn task_data_from(
-        &self,
-        tenant: TenantId,
-        conversation: ConversationId,
-        contact: ContactId,
-        n: u32,
-    ) -> WithOwnId {
+    pub async fn task_data_from(&self, tenant: TenantId, conversation: ConversationId, contact: ContactId, n: u32) -> WithOwnId {
         match self.locate_task(tenant, conversation, Which::Contact(contact), (n, Timestamp::NEVER)).await {
             Ok(Some((_, Some((n, _))))) => self.read_task(tenant, conversation, n).await,
             Ok(_) => (TaskData::None, None),

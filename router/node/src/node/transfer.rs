@@ -90,7 +90,7 @@ pub async fn keep_policy_text(node: &NodeHandle, text: String) -> bool {
 /// Saves the cursors of a tenant's webhooks, so that the other shard repeats few deliveries.
 pub async fn save_webhooks(home: &NodeHandle, tenant: TenantId) {
     if let Some(webhooks) = home.webhooks() {
-        let _or_they_are_repeated = crate::webhook::internal::save_tenant(&webhooks, tenant).await;
+        let _or_they_are_repeated = crate::webhook::save_tenant(&webhooks, tenant).await;
     }
 }
 

@@ -95,9 +95,13 @@ impl AgentTally {
 /// Waits of one class of customers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ClassWaits {
+    /// How many waits were counted.
     pub n: u64,
+    /// Their median.
     pub p50: Millis,
+    /// Their 95th percentile.
     pub p95: Millis,
+    /// Their 99th percentile.
     pub p99: Millis,
 }
 

@@ -60,6 +60,7 @@ const FLUSH: Duration = Duration::from_secs(5);
 
 /// What tracing needs of its node. It must not keep the node alive.
 pub trait Cells: Send + Sync {
+    /// The node's tenants.
     fn tenants(&self) -> Vec<TenantId>;
     /// The cell that decides for a tenant; none once the node has stopped.
     fn of(&self, tenant: TenantId) -> Option<CellHandle>;

@@ -49,12 +49,12 @@ impl Snapshots for OfWhateverWasApplied {
 }
 
 /// Our state machine, whose owner follows it at once.
-struct Followed {
-    machine: Machine<Tokio>,
+struct Followed<R> {
+    machine: Machine<R>,
     owner: Arc<OfWhateverWasApplied>,
 }
 
-impl Followed {
+impl<R: Runtime> Followed<R> {
     async fn follow(&mut self) -> io::Result<()> {
         let (applied, _) = self.machine.applied_state().await?;
         self.owner.0.store(applied.map_or(0, |applied| types::stamp(&applied).index), Ordering::Relaxed);
@@ -62,9 +62,9 @@ impl Followed {
     }
 }
 
-impl RaftStateMachine<Types<Tokio>> for Followed {
+impl<R: Runtime> RaftStateMachine<Types<R>> for Followed<R> {
     type SnapshotData = Named;
-    type SnapshotBuilder = Builder<Tokio>;
+    type SnapshotBuilder = Builder<R>;
 
     async fn applied_state(&mut self) -> io::Result<(Option<LogId<Reign>>, StoredMembership<Reign, RaftMembers>)> {
         self.machine.applied_state().await
@@ -72,17 +72,17 @@ impl RaftStateMachine<Types<Tokio>> for Followed {
 
     async fn apply<S>(&mut self, entries: S) -> io::Result<()>
     where
-        S: Stream<Item = io::Result<EntryResponder<Types<Tokio>>>> + Unpin + Send,
+        S: Stream<Item = io::Result<EntryResponder<Types<R>>>> + Unpin + Send,
     {
         self.machine.apply(entries).await?;
         self.follow().await
     }
 
-    async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Builder<Tokio>> {
+    async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Builder<R>> {
         self.machine.try_create_snapshot_builder(force).await
     }
 
-    async fn get_snapshot_builder(&mut self) -> Builder<Tokio> {
+    async fn get_snapshot_builder(&mut self) -> Builder<R> {
         self.machine.get_snapshot_builder().await
     }
 
@@ -102,8 +102,8 @@ struct Build {
     seeds: AtomicU64,
 }
 
-impl StoreBuilder<Types<Tokio>, Storage<Tokio>, Followed> for Build {
-    async fn build(&self) -> Result<((), Storage<Tokio>, Followed), StorageError<Types<Tokio>>> {
+impl StoreBuilder<Types<Tokio>, Storage<Tokio>, Followed<Tokio>> for Build {
+    async fn build(&self) -> Result<((), Storage<Tokio>, Followed<Tokio>), StorageError<Types<Tokio>>> {
         let seed = self.seeds.fetch_add(1, Ordering::Relaxed);
         let mut config = Config::new(NodeId(7), seed);
         config.journal = Options { segment_bytes: 64 << 10, max_payload_bytes: 4 << 10, ..config.journal };

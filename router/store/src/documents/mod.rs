@@ -98,7 +98,8 @@ impl Documents {
         Ok(Self { ordered: Ordered::open(path, Arc::clone(&objects))?, objects, now_ms, writing: Mutex::new(()) })
     }
 
-    pub(crate) fn inspect(path: &Path, now_ms: fn() -> u64) -> io::Result<Self> {
+    /// Reads the documents of an existing directory without changing its files, for a diagnosis. Blocking.
+    pub fn inspect(path: &Path, now_ms: fn() -> u64) -> io::Result<Self> {
         let objects = Arc::new(ObjectFiles::open(path)?);
         Ok(Self { ordered: Ordered::inspect(path, Arc::clone(&objects))?, objects, now_ms, writing: Mutex::new(()) })
     }

@@ -69,7 +69,9 @@ impl Shared {
 /// A thread that needs a key before its input can be sealed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Need {
+    /// The key's name in the replicated store.
     pub name: Name,
+    /// The thread's customer.
     pub customer: CustomerId,
 }
 

@@ -14,9 +14,13 @@ use tidegate_model::port::BoxFuture;
 /// What is kept of a subscription.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Kept {
+    /// Its number within the tenant.
     pub id: u32,
+    /// Its settings.
     pub subscription: Vec<u8>,
+    /// How far delivery has come.
     pub standing: Option<Vec<u8>>,
+    /// Its dead letters.
     pub letters: Option<Vec<u8>>,
 }
 

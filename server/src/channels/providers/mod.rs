@@ -23,6 +23,7 @@ const ID_BYTES_MAX: usize = 64;
 /// A provider channel from its section, its check, the constructor that its settings choose, and the key that decides where an account connects.
 macro_rules! provider {
     ($name:ident, $section:literal, $settings:ty, $check:ident, $config:expr, $address:literal) => {
+        /// A messaging provider's channel.
         pub struct $name;
 
         impl Channel for $name {

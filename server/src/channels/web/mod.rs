@@ -32,8 +32,11 @@ pub struct Web(pub(super) Option<Arc<Sockets>>);
 /// A checked inbox.
 #[derive(Clone, Debug, PartialEq)]
 pub struct WebInbox {
+    /// The pages that may open its chat.
     pub origins: Vec<String>,
+    /// What a visitor may choose.
     pub allow: Option<AllowList>,
+    /// How its widget looks.
     pub face: Face,
     verified_only: bool,
     /// Secrets by key id.
