@@ -17,7 +17,6 @@ use crate::gauges::Gauge;
 pub use crate::outbound::CampaignSupport;
 use crate::provider::{Account, HealthReport, Ports};
 use axum::extract::Request;
-use axum::http::HeaderMap;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 pub use check::{Confinement, Uses};
@@ -27,7 +26,6 @@ use std::future::ready;
 use std::sync::Arc;
 use std::sync::Weak;
 use std::time::Duration;
-use tidegate_http::Problem;
 use tidegate_model::Timestamp;
 use tidegate_model::input::{Inbound, InboundAct};
 use tidegate_model::policy;
@@ -264,7 +262,7 @@ impl Host {
         self.ports.ingress.commit(account.tenant, inbound).await
     }
 
-    /// Gives a host the table that [`was_ai`] reads.
+    /// Gives a host the table that [`Host::was_ai`] reads.
     pub fn set_names(&mut self, names: Arc<NameTable>) {
         self.names = Some(names);
     }
@@ -272,13 +270,6 @@ impl Host {
     /// Whether an AI agent had the seat at that time, whoever has it now.
     pub fn was_ai(&self, tenant: TenantId, seat: SeatId, at: Timestamp) -> bool {
         self.names.as_ref().map_or_else(|| self.is_ai(tenant, seat), |names| names.was_ai(tenant, seat, at))
-    }
-
-    /// As [`Host::customer`], and refuses an anonymous token once its visitor has signed in. Use it before acting for them.
-    pub async fn current_customer(&self, headers: &HeaderMap) -> Result<CustomerGrant, Problem> {
-        let grant = self.customer(headers)?;
-        crate::web::sign_in::check_once(&*self.ports.ingress, &grant).await?;
-        Ok(grant)
     }
 
     /// What makes the host's provider accounts forget the customers of conversations. It does not keep the node alive.

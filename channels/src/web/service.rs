@@ -209,7 +209,7 @@ impl WebService {
         problem::rate_limited(Millis(wait.0 + refused.wrapping_mul(1_237) % 2_000))
     }
 
-    /// Has web chat tell its pages what [`offer_calls`] says.
+    /// Has web chat tell its pages what [`Host::offer_calls`] says.
     pub fn show_call_offers(&self, host: &Host) {
         self.call_offers.get_or_init(|| Arc::clone(&host.call_offers));
     }

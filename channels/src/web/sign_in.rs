@@ -4,12 +4,14 @@
 //! customer's: their sessions may open it, and its visitor id and anonymous tokens no longer do. The transcript is the only record,
 //! so every node agrees, and the record lasts as long as what it protects. [`SignIns`] remembers how far this node has read.
 
+use crate::channel::Host;
 use crate::config::Inbox;
 use crate::ids;
 use crate::item::conversation_text;
 use crate::problem;
 use crate::shared::Shared;
 use crate::verified::{VerifiedCustomer, verified_customer};
+use axum::http::HeaderMap;
 use parking_lot::Mutex;
 use serde::Serialize;
 use std::collections::HashMap;
@@ -306,4 +308,13 @@ pub(crate) async fn check_once(ingress: &dyn Ingress, grant: &CustomerGrant) -> 
 
 pub(super) fn superseded() -> Problem {
     Problem::of("unauthorised", "the visitor has signed in: open a session with their identity")
+}
+
+impl Host {
+    /// As [`Host::customer`], and refuses an anonymous token once its visitor has signed in. Use it before acting for them.
+    pub async fn current_customer(&self, headers: &HeaderMap) -> Result<CustomerGrant, Problem> {
+        let grant = self.customer(headers)?;
+        check_once(&*self.ports.ingress, &grant).await?;
+        Ok(grant)
+    }
 }

@@ -123,7 +123,7 @@ impl Market {
     /// what other new lanes left to do.
     ///
     /// # Panics
-    /// If the specification is out of its bounds ([`super::check_bounds`]), or takes no unit.
+    /// If the specification is out of its bounds ([`super::Rule::check_bounds`]), or takes no unit.
     pub fn lane(&mut self, spec: &LaneSpec) -> Option<LaneId> {
         let hash = spec_hash(spec);
         if let Some(lane) = self.lane_search(hash, spec) {

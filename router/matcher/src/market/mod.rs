@@ -1,7 +1,7 @@
 //! The market: who gets whom, decided by one thread, exactly and repeatably.
 //!
 //! Waiting contacts stand as tickets in lanes, signed-in seats in supply classes, and one affine integer score compares
-//! heads (see [`check_bounds`] for why it cannot overflow). The owner plans on `&Market` ([`Market::select_agent`],
+//! heads (see [`Rule::check_bounds`] for why it cannot overflow). The owner plans on `&Market` ([`Market::select_agent`],
 //! [`Market::select_contact`]: pure reads) and commits on `&mut Market`, where nothing fails once the plan has looked at
 //! [`Market::tickets_free`] and its sisters; an assertion there is a fault of the caller, never of an input.
 //!

@@ -34,7 +34,7 @@ pub struct Web(pub(super) Option<Arc<Sockets>>);
 pub struct WebInbox {
     /// The pages that may open its chat.
     pub origins: Vec<String>,
-    /// What a visitor may choose.
+    /// The queues, classes and skills that a visitor may ask for.
     pub allow: Option<AllowList>,
     /// How its widget looks.
     pub face: Face,

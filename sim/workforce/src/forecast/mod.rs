@@ -1,7 +1,7 @@
 //! The steps Data, Forecast and Staffing, and the forecast versions that schedules are made from.
 //!
-//! A history is always a file ([`data`]), also when a node supplies it, and is read as the command line reads it ([`reading`]).
-//! [`make`] forecasts it and stores a version ([`versions`]). [`shared`] is the part that the commands run too.
+//! A history is always a file (`data`), also when a node supplies it, and is read as the command line reads it (`reading`).
+//! `make` forecasts it and stores a version (`versions`). [`shared`] is the part that the commands run too.
 
 mod accuracy;
 mod backtest;
