@@ -26,7 +26,6 @@ use tidegate_model::name::mix;
 use tidegate_model::output::Outcome;
 use tidegate_model::policy::{AccountProfile, AgentProfile, Delivery, Requirement};
 use tidegate_model::port::{BoxFuture, OpenOffer, PortError};
-use tidegate_model::since;
 use tidegate_model::wire::{Request, Service, ServiceId, Wire, WireError};
 use tidegate_model::{AccountId, CellId, CommandId, ConversationId, CustomerId, EventId, Level, Millis, NodeId, SeatId, TenantId};
 use tidegate_router::actors::LiveConfig;
@@ -317,8 +316,7 @@ async fn move_the_tenant() {
     let disks = |at| [1, 2].map(|cell| RealDisk::open(root.path().join(format!("{at}-{cell}"))).expect("a directory")).to_vec();
     let all = join_all((0..3).map(|at| join_cells(&hub, at, disks(at)))).await;
     let nodes: Vec<NodeHandle> = all.iter().map(|cells| cells.first().clone()).collect();
-    let can_move = async || nodes[0].query(TENANT, |machine| machine.version() >= since::MOVES).await == Ok(true);
-    until("all to serve", async || all.iter().all(Cells::is_ready) && can_move().await).await;
+    until("all to serve", async || all.iter().all(Cells::is_ready)).await;
     println!("the tenant goes to another cell and back, twice; acknowledgements of messages in open loop:");
     let mut open = 0;
     for size in [1_000, 10_000, 100_000, CONVERSATIONS] {

@@ -11,7 +11,6 @@ use tidegate_core::policy::WholePolicy;
 use tidegate_journal::RealDisk;
 use tidegate_model::limits::Limits;
 use tidegate_model::port::{BoxFuture, PortError};
-use tidegate_model::since;
 use tidegate_node::node::{Node, NodeConfig, NodeHandle, PolicyText, TenantConfig};
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;
@@ -124,7 +123,7 @@ impl Builder {
 async fn serve(router: &Router, policy: &str) -> Result<(), Error> {
     let node = router.node();
     loop {
-        let is_complete = node.query(TENANT, |machine| machine.policy_hash().is_some() && machine.version() >= since::BEHAVIOURS);
+        let is_complete = node.query(TENANT, |machine| machine.policy_hash().is_some());
         if is_complete.await == Ok(true) && node.is_ready() {
             match router.set_policy(policy).await {
                 Err(Error::Node(PortError::Busy { .. })) => {}

@@ -90,3 +90,29 @@ fn nobody_is_let_down_and_every_command_has_an_action_or_a_reason() {
     }
     assert_eq!(missing, BTreeSet::new());
 }
+
+/// The team answers and ends a conversation behind the witness's back, which then looks like each kind of loss.
+#[test]
+fn planted_losses_are_found() -> Checked {
+    let run = |team: &mut Team, name: &str| {
+        (ACTIONS.iter().find(|action| action.name == name).expect("an action").run)(team, 0, 0)?;
+        team.office.pass(1_000)
+    };
+    let mut team = Team { office: Office::open()?, witness: Witness::default() };
+    run(&mut team, "write")?;
+    let screen = team.office.screen(&team.office.listed(1, "all")?[0])?;
+    let mut witness = std::mem::take(&mut team.witness);
+    witness.check_lists(&team.office)?;
+    assert_eq!(witness.take_losses(), Vec::<String>::new());
+
+    run(&mut team, "reply")?;
+    run(&mut team, "end")?;
+    witness.replied(&team.office, &screen, &team.office.site.new_word(), false)?;
+    witness.check_lists(&team.office)?;
+    witness.check_report(&team.office)?;
+    let losses = witness.take_losses().join("\n");
+    for kind in ["did not reach", "is in no list", "no answer was delivered"] {
+        assert!(losses.contains(kind), "{kind}: {losses}");
+    }
+    Ok(())
+}
