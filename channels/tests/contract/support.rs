@@ -464,6 +464,10 @@ impl State {
                 self.end(id, exit);
                 Outcome::Done { contact: self.conversations[&id].contact, n: 0 }
             }
+            InboundAct::Fail if self.owner(id) != Owner::None => {
+                self.end(id, Exit::Failed);
+                Outcome::Done { contact: self.conversations[&id].contact, n: 0 }
+            }
             _ => Outcome::Refused(Refusal::NotOpen),
         };
         self.events.insert(inbound.event, (content, outcome));

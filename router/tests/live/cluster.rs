@@ -6,7 +6,7 @@ use crate::live::events::{api, stream};
 use crate::live::support::*;
 use crate::support::oracle::kept;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tidegate_core::SEM_VERSION;
@@ -36,10 +36,6 @@ pub struct Hub {
     cut: AtomicU64,
     /// Rings with every answer between two nodes.
     answered: Notify,
-    /// Whether nodes refuse the requests for stores that the first release does not know.
-    pub is_first_release: AtomicBool,
-    /// Whether nodes behave like a release that takes forwarded inputs only one by one.
-    lacks_batches: AtomicBool,
     /// Requests with one forwarded input, and with a batch of them.
     forwarded: [AtomicU64; 2],
 }
@@ -56,27 +52,14 @@ impl Wire for End {
             if is_cut {
                 return Err(WireError::Unreachable);
             }
-            // The first byte is the variant, and that release has eleven.
-            if hub.is_first_release.load(Ordering::SeqCst) && request.service == ServiceId::Blob && request.body[0] >= 11 {
-                return Err(WireError::Refused(Refused::Invalid("unknown variant".into())));
-            }
-            let lacks_batches = hub.lacks_batches.load(Ordering::SeqCst);
             if request.service == ServiceId::Cell {
                 let is_batch = request.body[0] == 0xfe;
                 hub.forwarded[usize::from(is_batch)].fetch_add(1, Ordering::SeqCst);
-                if is_batch && lacks_batches {
-                    return Ok(br#"{"invalid":"input: unknown format"}"#.to_vec());
-                }
             }
-            let is_older = lacks_batches && request.service == ServiceId::Control;
-            let as_sent = |body: Vec<u8>| {
-                if is_older { String::from_utf8_lossy(&body).replace(r#""takes_batches":true,"#, "").into_bytes() } else { body }
-            };
-            let request = Request { body: as_sent(request.body), ..request };
             let answer = service.ok_or(WireError::Unreachable)?.serve(from, request);
             let answer = tokio::time::timeout(Duration::from_millis(deadline.0), answer).await;
             hub.answered.notify_waiters();
-            answer.map_err(|_| WireError::TimedOut)?.map(as_sent).map_err(WireError::Refused)
+            answer.map_err(|_| WireError::TimedOut)?.map_err(WireError::Refused)
         })
     }
 }
@@ -375,10 +358,10 @@ async fn a_node_whose_log_is_gone_everywhere_is_sent_a_snapshot() {
     }
 }
 
-/// A follower's inputs share requests, and none is lost, repeated or reordered when the leader changes or an older release returns.
+/// A follower's inputs share requests, and none is lost, repeated or reordered when the leader changes.
 /// With one thread, inputs that are submitted together are all queued before the first is sent.
 #[tokio::test]
-async fn forwarded_inputs_travel_in_batches_unless_a_node_is_older() {
+async fn forwarded_inputs_travel_in_batches() {
     const CUSTOMERS: u64 = 40;
     let hub = Arc::<Hub>::default();
     let nodes = all(&hub, &[21, 22, 23].map(FaultyDisk::new), |_| {}).await;
@@ -390,9 +373,6 @@ async fn forwarded_inputs_travel_in_batches_unless_a_node_is_older() {
         futures_util::future::join_all(customers.iter().map(|customer| customer.says(text))).await;
     };
     let requests = || hub.forwarded.each_ref().map(|count| count.swap(0, Ordering::SeqCst));
-    // Batches begin once the follower has heard every node.
-    let knows_all = || follower.cluster().expect("one of several").standings().iter().all(|node| node.decides > 0);
-    hub.until("every node's news", async || knows_all()).await;
     futures_util::future::join_all(customers.iter().map(Customer::begin)).await;
     requests();
     all_say("one").await;
@@ -401,10 +381,7 @@ async fn forwarded_inputs_travel_in_batches_unless_a_node_is_older() {
     assert!(alone == 0 && (2..CUSTOMERS / 2).contains(&batches), "{alone} single inputs and {batches} batches");
 
     tokio::join!(all_say("three"), nodes[first].cluster().expect("one of several").hand_over(Some(heir)));
-    hub.lacks_batches.store(true, Ordering::SeqCst);
-    requests();
     all_say("four").await;
-    assert!(requests()[0] >= CUSTOMERS, "each input has a request of its own");
     for customer in &customers {
         let texts: Vec<String> = customer.texts().await.into_iter().map(|(_, text)| text).collect();
         assert_eq!(texts, ["one", "two", "three", "four"]);

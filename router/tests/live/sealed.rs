@@ -228,21 +228,18 @@ async fn keys_of_a_lost_disk_come_from_the_others() {
 
 /// Nobody reads a transcript here, so only the comparison of stores can bring the keys.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn missed_keys_are_copied_by_ranges_or_by_the_buckets_of_the_first_release() {
-    for is_first_release in [false, true] {
-        let hub = Arc::<Hub>::default();
-        hub.is_first_release.store(is_first_release, Ordering::SeqCst);
-        let (_, nodes) = three(&hub, 100).await;
-        let all: Vec<_> = nodes.iter().map(|node| node.keys().expect("keys")).collect();
-        // Enough in one bucket for it to be split.
-        let names = (1..).map(|of| Name { tenant: TENANT, of }).filter(|name| bucket_of(name) == 0).take(200);
-        let need = |name: Name| all[0].need_of(TENANT, ConversationId(name.of), CustomerId::NONE).expect("no key yet");
-        let objects: Vec<_> = names.map(|name| all[0].wanted(&need(name), None, 1).expect("a key")).collect();
-        all[0].keep(&objects).expect("kept");
-        hub.until("every node to have the keys", async || all.iter().all(|keys| keys.len() == 200)).await;
-        for node in &nodes {
-            within("a drain", node.drain()).await.expect("clean");
-        }
+async fn missed_keys_are_copied_by_ranges() {
+    let hub = Arc::<Hub>::default();
+    let (_, nodes) = three(&hub, 100).await;
+    let all: Vec<_> = nodes.iter().map(|node| node.keys().expect("keys")).collect();
+    // Enough in one bucket for it to be split.
+    let names = (1..).map(|of| Name { tenant: TENANT, of }).filter(|name| bucket_of(name) == 0).take(200);
+    let need = |name: Name| all[0].need_of(TENANT, ConversationId(name.of), CustomerId::NONE).expect("no key yet");
+    let objects: Vec<_> = names.map(|name| all[0].wanted(&need(name), None, 1).expect("a key")).collect();
+    all[0].keep(&objects).expect("kept");
+    hub.until("every node to have the keys", async || all.iter().all(|keys| keys.len() == 200)).await;
+    for node in &nodes {
+        within("a drain", node.drain()).await.expect("clean");
     }
 }
 
