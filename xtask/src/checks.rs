@@ -57,7 +57,6 @@ pub fn package() -> Result<()> {
 }
 
 pub fn benches() -> Result<()> {
-    // Selecting `tidegate` too would turn on the test rigs of its development dependencies.
     let mut bench = cargo("bench --locked -p tidegate-benches --features peers --bench * --no-fail-fast");
     if long_tier::is_full() { bench.env("TIDEGATE_BENCH_DAY", "1").run() } else { bench.args(["--", "--quick"]).run() }
 }
