@@ -74,12 +74,14 @@ fn settings_are_checked_and_a_removed_line_is_named() {
         ("name", json!(" "), "/name"),
         ("mode", json!("ai"), "/call/form"),
         ("rules", json!({ "ring_s": 0 }), "/rules/ring_s"),
-        ("colour", json!("red"), "/colour"),
     ] {
         let mut wrong = settings("May");
         wrong[key] = value;
         assert_eq!(api.ask("POST", "campaigns", wrong).problem(422, "bad-field")["field"], field);
     }
+    let mut unknown = settings("May");
+    unknown["colour"] = json!("red");
+    assert_eq!(api.ask("POST", "campaigns", unknown).problem(422, "unknown-field")["field"], "/colour");
     let campaign = api.create(settings("May"), json!([{ "addresses": ["13800138000"] }]));
     api.ask("POST", "campaigns", settings("May")).problem(409, "wrong-state");
     let (read, first) = (api.get(&campaign)["settings"].take(), format!("{campaign}?revision=1"));

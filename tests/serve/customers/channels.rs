@@ -50,18 +50,18 @@ fn calls_in_any_format_and_mail_are_one_history_and_one_block_stops_both() {
     assert_eq!((&caller["state"], contacts(&node, &text(&caller["id"]), "contact")), (&json!("unsaved"), json!(["5", "4", "2"])));
 
     let wei = create(&node, json!({ "phones": ["+44 20 7946 0123"], "emails": ["wei@customer.example"] }));
-    let history = json!(["50", "50", "50", "25"]);
+    let history = json!([50, 50, 50, 25]);
     assert_eq!(
-        (contacts(&node, &wei, "account"), &read(&node, &format!("/{}", text(&caller["id"])))["id"]),
+        (contacts(&node, &wei, "account_id"), &read(&node, &format!("/{}", text(&caller["id"])))["id"]),
         (history.clone(), &json!(wei))
     );
     change(&node, "PUT", &format!("{wei}/block"), Value::Null);
     mail("second");
     assert_eq!(["02079460123", "anonymous"].map(call), [603, 200]);
-    assert_eq!((refused(&node), contacts(&node, &wei, "account")), (2, history));
+    assert_eq!((refused(&node), contacts(&node, &wei, "account_id")), (2, history));
     change(&node, "DELETE", &format!("{wei}/block"), Value::Null);
     mail("third");
-    assert_eq!(contacts(&node, &wei, "account")[0], "25");
+    assert_eq!(contacts(&node, &wei, "account_id")[0], 25);
 }
 
 #[tokio::test(flavor = "multi_thread")]
