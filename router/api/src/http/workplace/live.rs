@@ -4,6 +4,7 @@ use super::capacity::{self, is_ready};
 use super::port;
 use crate::http::names::Names;
 use crate::http::op::{Declare, Op, get};
+use crate::http::paging::{CURSOR, invalid_cursor};
 use crate::http::request::Asked;
 use crate::http::{Api, shape, wall};
 use axum::Json;
@@ -238,7 +239,7 @@ async fn channels(Path(tenant): Path<String>, asked: Asked) -> Result<Json<Chann
 
 async fn live(Path(tenant): Path<String>, asked: Asked) -> Result<Json<LiveView>, Problem> {
     let (tenant, query) = asked.read_at(&tenant, &["q", "state", "queue", "cursor", "limit"])?;
-    let start = query.cursor()? as usize;
+    let start = query.integer(CURSOR, 0..=u32::MAX.into(), 0).map_err(|_| invalid_cursor(CURSOR))? as usize;
     let limit = query.integer("limit", 1..=PAGE_MAX, 100)? as usize;
     let (part, wanted) = (query.text("q")?, query.choice("state", &STATES.map(|state| (state, state)))?);
     let (api, node) = (&asked.api, asked.api.node(tenant));
