@@ -38,11 +38,12 @@ const AI_MODELS: &str = "  [[tenant.ai]]\n  seat = 9\n  name = \"bot\"\n  faq = 
     model = \"m\"\n    requests_per_minute = 0\n    [tenant.ai.model.second]\n    address = \"b\"\n    model = \"m\"\n    tokens_per_minute = 999\n\n  [[tenant.agent]]\n  seat = 1\n";
 
 /// Too many cells, and a tenant in one that is not among them.
-const CELLS: &str = "[cluster]\nname = \"a\"\ncertificate = \"a\"\nprivate_key = \"a\"\nsecret_file = \"a\"\ncells = 65\nbatch_ms = 21\n\n[[tenant]]\ncell = 640";
+const CELLS: &str = "[cluster]\nname = \"a\"\ncertificate = \"a\"\nprivate_key = \"a\"\nsecret_file = \"a\"\ncells = 65\nbatch_ms = 21\ndecide_by = 10\n\n[[tenant]]\ncell = 640";
 
-const MISTAKES: [Mistake; 90] = [
+const MISTAKES: [Mistake; 91] = [
     Mistake(NODE, "[[tenant]]", CELLS, "cells = ", &["cluster.cells: must be 1 to 64, found 65"]),
     Mistake(NODE, "[[tenant]]", CELLS, "batch_ms = ", &["cluster.batch_ms: must be 0 to 20, found 21"]),
+    Mistake(NODE, "[[tenant]]", CELLS, "decide_by = ", &["cluster.decide_by: must be 11 to", "found 10; remove this key"]),
     Mistake(NODE, "[[tenant]]", CELLS, "cell = ", &["tenant.cell: must be 1 to 65, found 640"]),
     Mistake(NODE, "[[tenant]]", "[[tenant]]\ncell = 2", "cell = ", &["tenant.cell: a standalone node has one cell", "[cluster]"]),
     // AI agents.

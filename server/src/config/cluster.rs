@@ -151,6 +151,14 @@ pub(super) fn read_cluster(base: &Path, file: &File, accounts: &Accounts, faults
         }
     }
     let layout = shards::read_layout(cluster, nodes, &file.tenant, accounts, faults);
+    let decides = cluster.decide_by.unwrap_or(SEM_VERSION);
+    if !(OLDEST_SERVED_VERSION..=SEM_VERSION).contains(&decides) {
+        faults.add(
+            &at.then("decide_by"),
+            "cluster.decide_by",
+            format!("must be {OLDEST_SERVED_VERSION} to {SEM_VERSION} in this release, found {decides}; remove this key"),
+        );
+    }
     if !(1..=CELLS_MAX).contains(&cluster.cells) {
         faults.add(&at.then("cells"), "cluster.cells", format!("must be 1 to {CELLS_MAX}, found {}", cluster.cells));
     }
@@ -185,14 +193,6 @@ pub(super) fn read_cluster(base: &Path, file: &File, accounts: &Accounts, faults
     let listen = cluster.listen.clone().unwrap_or_else(|| me.address.clone());
     if let Err(problem) = super::address(&listen) {
         faults.add(&at.then("listen"), "cluster.listen", problem);
-    }
-    let decides = cluster.decide_by.unwrap_or(SEM_VERSION);
-    if !(OLDEST_SERVED_VERSION..=SEM_VERSION).contains(&decides) {
-        faults.add(
-            &at.then("decide_by"),
-            "cluster.decide_by",
-            format!("must be {OLDEST_SERVED_VERSION} to {SEM_VERSION} in this release, found {decides}"),
-        );
     }
     let digest: [u8; 32] = Sha256::digest(cluster.name.as_bytes()).into();
     let id = u64::from_le_bytes(digest[..8].try_into().ok()?);
