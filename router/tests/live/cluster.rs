@@ -15,7 +15,7 @@ use tidegate_model::ids::{EffectId, NodeId};
 use tidegate_model::input::{InboundAct, SeatAct};
 use tidegate_model::port::{BoxFuture, Ingress as _, PortError};
 use tidegate_model::time::Millis;
-use tidegate_model::wire::{Refused, Request, Service, ServiceId, Wire, WireError};
+use tidegate_model::wire::{Request, Service, ServiceId, Wire, WireError};
 use tidegate_router::actors::{Delivery, OutboxKey, Promise, PushAnswer, PushChannel};
 use tidegate_router::auth::Tokens;
 use tidegate_router::cell::OLDEST_SERVED_VERSION;
