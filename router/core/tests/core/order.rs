@@ -1,6 +1,6 @@
 //! I4: within one lane no later contact is offered while an earlier eligible one waits (recorded affinity reserve apart).
 //!
-//! Source: DESIGN §13. Judged by the naive checker that the rigs share (`tidegate_harness::audit::order`), which is shown to say no.
+//! Judged by the naive checker that the rigs share (`tidegate_harness::audit::order`), which is shown to say no.
 
 use crate::support::{Run, apply, nightly, seed};
 use tidegate_harness::audit::RigConfig;
